@@ -5,6 +5,7 @@
 
 use clap::ArgMatches;
 use clap::{Args, FromArgMatches};
+use futures_util::FutureExt as _;
 
 use crate::args::tool::{Purpose, Running};
 use crate::cluster::{ServerArgs, Session};
@@ -26,14 +27,24 @@ pub trait Verb: Args {
     /// What the command line asks for. Kafka's script for the same work builds the same type.
     type Request;
 
-    /// False for a command that only reads files. It then has no options to choose a cluster.
+    /// False for a command that needs no brokers. It then has no options to choose a cluster.
     const CONNECTS: bool = true;
+
+    /// False for a command without a result. It then has no options to choose a format.
+    const HAS_FORMATS: bool = true;
+
+    const RUNTIME: Runtime = Runtime::OneThread;
 
     /// False for a command without a result that could be JSON. It then refuses `--jq`.
     const PRINTS_JSON: bool = true;
 
     /// The format that `--jq` implies: one array, or a line for each record.
     const JQ_FORMAT: Format = Format::Json;
+
+    /// The format without `-o`, if it is not the usual one.
+    fn default_format(&self) -> Option<&'static str> {
+        None
+    }
 
     /// Removes what an earlier run has left, if nobody must find that after a mistake in this command line. It runs
     /// before [`Verb::request`], but not when `kt batch` only checks a line.
@@ -51,9 +62,15 @@ pub trait Verb: Args {
     async fn run(ui: &mut Ui, session: &Session, request: Self::Request) -> CliResult;
 }
 
-/// A command that declares all of its options itself, and chooses its own runtime.
-pub trait Standalone: Args {
-    fn run(self, ui: &mut Ui) -> CliResult;
+/// Where [`Verb::run`] runs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Runtime {
+    /// On the command's thread, until it ends or Ctrl-C ends it.
+    OneThread,
+    /// On all processors. It handles signals itself, as a server does.
+    AllThreads,
+    /// On none. It never awaits, and starts the runtimes that it needs.
+    None,
 }
 
 /// What running a command does. `kt batch` decides by this how it can try a line in advance.
@@ -86,7 +103,11 @@ pub struct Command {
     /// When it exits with 0, and when with 1.
     pub exit_codes: [&'static str; 2],
     pub effect: Effect,
-    /// Options that a release accepted here although they had no effect. They get a warning instead of an error, so
+    /// Whether the verb can also be written as an action of Kafka's: `kt topics --create`.
+    pub has_long_flag: bool,
+    /// Whether `kt help --all` and `docs/output.md` list the verb by itself, and not as a part of its noun.
+    pub is_listed_alone: bool,
+    /// Options that Kafka's script takes with this action, without any effect. They get a warning instead of an error, so
     /// list only those that cannot make the command do more than its user meant.
     pub ignores: &'static [&'static str],
     /// Hidden flags that apply if the verb is written as in Kafka: `kt topics --describe`.
@@ -95,8 +116,6 @@ pub struct Command {
     pub subcommands: &'static [Subcommand],
     /// Whether help, completions and man pages omit it.
     pub is_hidden: bool,
-    /// Whether it implements [`Standalone`], and not [`Verb`].
-    pub is_standalone: bool,
     /// Runs if clap refuses the command line, with the options that it could read.
     pub after_refusal: Option<fn(&ArgMatches) -> CliResult>,
     /// Adds its options to a clap command.
@@ -125,22 +144,6 @@ impl Subcommand {
 impl Command {
     /// The command that `V` implements. The caller fills in the name and the description.
     pub const fn of<V: Verb>() -> Self {
-        Self::new(add_options::<V>, run_verb::<V>)
-    }
-
-    /// Like [`Command::of`].
-    pub const fn standalone<S: Standalone>() -> Self {
-        Self {
-            effect: Effect::Other,
-            is_standalone: true,
-            ..Self::new(S::augment_args, run_standalone::<S>)
-        }
-    }
-
-    const fn new(
-        add_options: fn(clap::Command) -> clap::Command,
-        run: fn(&mut Ui, &Session, &ArgMatches) -> CliResult,
-    ) -> Self {
         Self {
             name: "",
             about: "",
@@ -150,14 +153,15 @@ impl Command {
             shapes: &[],
             exit_codes: USUAL_EXIT_CODES,
             effect: Effect::Plans,
-            is_standalone: false,
+            has_long_flag: false,
+            is_listed_alone: false,
             ignores: &[],
             flags_of_kafka_form: &[],
             subcommands: &[],
             is_hidden: false,
             after_refusal: None,
-            add_options,
-            run,
+            add_options: add_options::<V>,
+            run: run_verb::<V>,
         }
     }
 
@@ -200,8 +204,11 @@ fn add_options<V: Verb>(mut command: clap::Command) -> clap::Command {
     if V::CONNECTS {
         command = ServerArgs::augment_args(command);
     }
+    if V::HAS_FORMATS {
+        command = OutputArgs::augment_args(command);
+    }
 
-    V::augment_args(OutputArgs::augment_args(command))
+    V::augment_args(command)
 }
 
 fn run_verb<V: Verb>(ui: &mut Ui, session: &Session, matches: &ArgMatches) -> CliResult {
@@ -213,7 +220,14 @@ fn run_verb<V: Verb>(ui: &mut Ui, session: &Session, matches: &ArgMatches) -> Cl
         ServerArgs::default()
     };
     servers.apply(ui);
-    read::<OutputArgs>(matches)?.apply_with_jq_format(ui, V::JQ_FORMAT)?;
+
+    let args = read::<V>(matches)?;
+    if let Some(format) = args.default_format() {
+        ui.set_format(format)?;
+    }
+    if V::HAS_FORMATS {
+        read::<OutputArgs>(matches)?.apply(ui, V::JQ_FORMAT)?;
+    }
 
     if !V::PRINTS_JSON && matches.contains_id("jq") {
         let name = ui.command_line.first().cloned().unwrap_or_default();
@@ -222,7 +236,6 @@ fn run_verb<V: Verb>(ui: &mut Ui, session: &Session, matches: &ArgMatches) -> Cl
         )));
     }
 
-    let args = read::<V>(matches)?;
     if session.stops_before_running() {
         return args.request(ui).map(drop);
     }
@@ -230,26 +243,17 @@ fn run_verb<V: Verb>(ui: &mut Ui, session: &Session, matches: &ArgMatches) -> Cl
     args.discard_old_results()?;
     let request = args.request(ui)?;
 
-    run_to_end(V::run(ui, &session.with_options(servers), request))
-}
-
-fn run_standalone<S: Standalone>(ui: &mut Ui, session: &Session, matches: &ArgMatches) -> CliResult {
-    let args = read::<S>(matches)?;
-    if session.stops_before_running() {
-        return Ok(());
-    }
-
-    args.run(ui)
-}
-
-/// Runs a command on this thread, until it ends or Ctrl-C ends it.
-pub fn run_to_end(command: impl Future<Output = CliResult>) -> CliResult {
-    run_erased(Box::pin(command))
+    let session = session.with_options(servers);
+    run_to_end(V::RUNTIME, Box::pin(V::run(ui, &session, request)))
 }
 
 /// Not generic, so that the runtime and the signal handling are compiled once, and not once for each command.
-fn run_erased(command: Running<'_>) -> CliResult {
-    runtime::block_on(interruptible(command))?
+fn run_to_end(runtime: Runtime, command: Running<'_>) -> CliResult {
+    match runtime {
+        Runtime::OneThread => runtime::block_on(interruptible(command))?,
+        Runtime::AllThreads => runtime::block_on_all(command)?,
+        Runtime::None => command.now_or_never().expect("a command without a runtime never waits"),
+    }
 }
 
 fn read<T: FromArgMatches>(matches: &ArgMatches) -> CliResult<T> {

@@ -1,8 +1,7 @@
 //! Stands in for the extras in a build without them. Each of their commands and scripts says how to get it.
-//!
-//! Their names stay taken, so an abbreviation means the same in every build.
 
 use kt_frame::args::tool::{Grammar, Line};
+use kt_frame::cluster::Session;
 use kt_frame::parts::{self, Part};
 use kt_frame::{CliResult, Tool, Ui, runs};
 
@@ -11,9 +10,9 @@ use kt_frame::{CliResult, Tool, Ui, runs};
 pub static MISSING_EXTRAS: Part = Part {
     unlisted_scripts: &[&[
         &command(&["analyze", "analyse"]),
-        &command(&["backup"]),
+        &command(&["backup", "backups"]),
         &command(&["chaos"]),
-        &command(&["connect"]),
+        &command(&["connect", "connectors"]),
         &command(&["copy"]),
         &command(&["datagen"]),
         &command(&["dead-letters", "dlq"]),
@@ -59,7 +58,7 @@ const fn script(script: &'static str, names: &'static [&'static str]) -> Tool {
     }
 }
 
-async fn explain(_: &mut Ui, line: Line) -> CliResult {
+async fn explain(_: &mut Ui, _: &Session, line: Line) -> CliResult {
     Err(match line.tool.names[0] {
         "sql" => parts::without_sql(),
         name => parts::without_extras(&format!("'kt {name}'")),

@@ -1,105 +1,99 @@
-//! `kt backup`: looks after what `kt copy` has written. It needs no cluster.
+//! `kt backup`. `create` and `restore` are forms of `kt copy`. The other verbs look after a backup, and need no cluster.
 
 use std::time::Duration;
 
 use chrono::{DateTime, SecondsFormat};
 use kt_client::wording;
 use kt_copy::backup::{Backup, Keys, PartitionSummary, Place};
+use kt_frame::args::kind::OptionKind;
 use kt_frame::args::time;
 use kt_frame::args::tool::Purpose;
-use kt_frame::definition::{self, Standalone, Subcommand};
+use kt_frame::cluster::Session;
+use kt_frame::definition::{Command, Effect, Noun, Verb};
 use kt_frame::server::backup::KeyArgs;
+use kt_frame::ui::edits;
 use kt_frame::ui::progress::Work;
 use kt_frame::ui::table::{self, Shape, Sheet};
-use kt_frame::ui::{OutputArgs, edits};
 use kt_frame::{CliResult, Ui};
 use kt_java::lang::now_ms;
 use kt_ops::plan::Reviewer;
 use serde_json::{Value, json};
 
+use crate::copy::forms;
 use crate::errors::copy_failed;
 
-pub(crate) static COMMAND: definition::Command = definition::Command {
+pub(crate) static NOUN: Noun = Noun {
     name: "backup",
     about: "Create, restore, list, verify or prune a backup",
     purpose: Purpose::Records,
-    examples: &[
-        (
-            "kt backup create ./nightly orders",
-            "Back up a topic with its configs and group offsets",
-        ),
-        (
-            "kt backup restore PLACE --rename 'restored.*'",
-            "Restore all topics under other names",
-        ),
-        (
-            "kt backup list PLACE",
-            "Show the offsets, times and gaps of each partition",
-        ),
-        ("kt backup verify PLACE", "Check for corruption"),
-        (
-            "kt backup prune PLACE --older-than 30d --dry-run",
-            "Show what is older than a month",
-        ),
-    ],
-    subcommands: &[
-        Subcommand::printing("backup list", &[&HOLDINGS]),
-        Subcommand::printing("backup prune", &[&PRUNED]),
-        Subcommand {
-            exit_codes: [
-                "The backup is intact.",
-                "It has gaps or damaged files, may have missed tombstones, or cannot be read.",
-            ],
-            ..Subcommand::printing("backup verify", &[&CHECKED])
-        },
-    ],
-    ..definition::Command::standalone::<Args>()
+    aliases: &["backups"],
+    verbs: &[&forms::CREATE, &forms::RESTORE, &LIST, &VERIFY, &PRUNE],
 };
 
-impl Standalone for Args {
-    fn run(self, ui: &mut Ui) -> CliResult {
-        definition::run_to_end(run(ui, self))
-    }
+static LIST: Command = Command {
+    name: "backup list",
+    is_listed_alone: true,
+    about: "Show a backup's contents, time range and gaps",
+    examples: &[(
+        "kt backup list PLACE",
+        "Show the offsets, times and gaps of each partition",
+    )],
+    shapes: &[&HOLDINGS],
+    effect: Effect::Other,
+    ..Command::of::<Which>()
+};
+
+static VERIFY: Command = Command {
+    name: "backup verify",
+    is_listed_alone: true,
+    about: "Read every file, and fail if a restore would lack records\n\n\
+        Without --identity, encrypted files are only compared with their checksums.",
+    examples: &[("kt backup verify PLACE", "Check for corruption")],
+    shapes: &[&CHECKED],
+    exit_codes: [
+        "The backup is intact.",
+        "It has gaps or damaged files, may have missed tombstones, or cannot be read.",
+    ],
+    effect: Effect::Other,
+    ..Command::of::<VerifyArgs>()
+};
+
+static PRUNE: Command = Command {
+    name: "backup prune",
+    is_listed_alone: true,
+    about: "Delete the files whose records are all older than an age\n\n\
+        The records that a compacted topic still has are never pruned, because an old record may be the current one of \
+        its key.",
+    examples: &[(
+        "kt backup prune PLACE --older-than 30d --dry-run",
+        "Show what is older than a month",
+    )],
+    shapes: &[&PRUNED],
+    effect: Effect::Other,
+    ..Command::of::<PruneArgs>()
+};
+
+#[derive(Debug, clap::Args)]
+struct VerifyArgs {
+    #[command(flatten)]
+    which: Which,
+    #[command(flatten)]
+    keys: KeyArgs,
 }
 
 #[derive(Debug, clap::Args)]
-pub struct Args {
-    #[command(subcommand)]
-    command: Command,
+struct PruneArgs {
     #[command(flatten)]
-    output: OutputArgs,
-}
-
-#[derive(Debug, clap::Subcommand)]
-enum Command {
-    /// Show a backup's contents, time range and gaps
-    List(Which),
-    /// Read every file, and fail if a restore would lack records
-    ///
-    /// Without --identity, encrypted files are only compared with their checksums.
-    Verify {
-        #[command(flatten)]
-        which: Which,
-        #[command(flatten)]
-        keys: KeyArgs,
-    },
-    /// Delete the files whose records are all older than an age
-    ///
-    /// The records that a compacted topic still has are never pruned, because an old record may be the current one of its
-    /// key.
-    Prune {
-        #[command(flatten)]
-        which: Which,
-        /// The age, such as 30d.
-        #[arg(long, value_name = "DURATION", value_parser = parse_age)]
-        older_than: Duration,
-        /// Only show what would be deleted.
-        #[arg(long)]
-        dry_run: bool,
-        /// Do not ask for confirmation.
-        #[arg(long)]
-        yes: bool,
-    },
+    which: Which,
+    /// The age, such as 30d.
+    #[arg(long, value_name = "DURATION", add = OptionKind::Duration, value_parser = parse_age)]
+    older_than: Duration,
+    /// Only show what would be deleted.
+    #[arg(long)]
+    dry_run: bool,
+    /// Do not ask for confirmation.
+    #[arg(long)]
+    yes: bool,
 }
 
 #[derive(Debug, clap::Args)]
@@ -213,19 +207,45 @@ impl Which {
     }
 }
 
-/// # Errors
-/// The backup cannot be read or changed, or is not whole.
-pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
-    args.output.apply(ui)?;
-    match args.command {
-        Command::List(which) => list(ui, &which).await,
-        Command::Verify { which, keys } => verify(ui, &which, &keys).await,
-        Command::Prune {
-            which,
-            older_than,
-            dry_run,
-            yes,
-        } => prune(ui, which, older_than, dry_run, yes).await,
+impl Verb for Which {
+    type Request = Self;
+
+    const CONNECTS: bool = false;
+
+    fn request(self, _: &Ui) -> CliResult<Self> {
+        Ok(self)
+    }
+
+    async fn run(ui: &mut Ui, _: &Session, which: Self) -> CliResult {
+        list(ui, &which).await
+    }
+}
+
+impl Verb for VerifyArgs {
+    type Request = Self;
+
+    const CONNECTS: bool = false;
+
+    fn request(self, _: &Ui) -> CliResult<Self> {
+        Ok(self)
+    }
+
+    async fn run(ui: &mut Ui, _: &Session, args: Self) -> CliResult {
+        verify(ui, &args.which, &args.keys).await
+    }
+}
+
+impl Verb for PruneArgs {
+    type Request = Self;
+
+    const CONNECTS: bool = false;
+
+    fn request(self, _: &Ui) -> CliResult<Self> {
+        Ok(self)
+    }
+
+    async fn run(ui: &mut Ui, session: &Session, args: Self) -> CliResult {
+        prune(ui, session, args.which, args.older_than, args.dry_run, args.yes).await
     }
 }
 
@@ -298,8 +318,15 @@ async fn verify(ui: &mut Ui, which: &Which, keys: &KeyArgs) -> CliResult {
     )
 }
 
-async fn prune(ui: &mut Ui, which: Which, age: Duration, is_dry_run: bool, is_agreed: bool) -> CliResult {
-    ui.session().begin_change_with_rows(ui, is_dry_run);
+async fn prune(
+    ui: &mut Ui,
+    session: &Session,
+    which: Which,
+    age: Duration,
+    is_dry_run: bool,
+    is_agreed: bool,
+) -> CliResult {
+    session.begin_change_with_rows(ui, is_dry_run);
 
     let before_ms = now_ms().saturating_sub(i64::try_from(age.as_millis()).unwrap_or(i64::MAX));
     let backup = which.open(ui, &KeyArgs::default()).await?;

@@ -10,10 +10,10 @@ use kt_client::props::Properties;
 use kt_client::{Bootstrap, ConnectConfig};
 use kt_console::{Cluster, Config, Console, Host, Nodes, Options};
 use kt_frame::args::tool::Purpose;
+use kt_frame::cluster::Session;
 use kt_frame::cluster::contexts_file::Contexts;
-use kt_frame::cluster::{Choice, ConnectionOptions, ServerArgs, Source, changes, protection, workers};
-use kt_frame::definition::{Command, Effect, Standalone};
-use kt_frame::process::runtime;
+use kt_frame::cluster::{Choice, ConnectionOptions, Source, changes, protection, workers};
+use kt_frame::definition::{Command, Effect, Runtime, Verb};
 use kt_frame::process::system;
 use kt_frame::server::{LogArgs, StopCondition};
 use kt_frame::{CliError, CliResult, Dialect, Ui};
@@ -32,12 +32,21 @@ pub(crate) static COMMAND: Command = Command {
         ("kt ui --context NAME --read-only", "Open one cluster read-only"),
     ],
     effect: Effect::Exclusive,
-    ..Command::standalone::<Args>()
+    ..Command::of::<Args>()
 };
 
-impl Standalone for Args {
-    fn run(self, ui: &mut Ui) -> CliResult {
-        runtime::block_on_all(run(ui, self))?
+impl Verb for Args {
+    type Request = Self;
+
+    const HAS_FORMATS: bool = false;
+    const RUNTIME: Runtime = Runtime::AllThreads;
+
+    fn request(self, _: &Ui) -> CliResult<Self> {
+        Ok(self)
+    }
+
+    async fn run(ui: &mut Ui, session: &Session, args: Self) -> CliResult {
+        run(ui, session, args).await
     }
 }
 
@@ -63,8 +72,6 @@ pub struct Args {
     /// Do not open a browser. Without a terminal, none is opened anyway.
     #[arg(long)]
     no_open: bool,
-    #[command(flatten)]
-    server: ServerArgs,
     #[command(flatten)]
     log: LogArgs,
 }
@@ -187,8 +194,10 @@ fn cluster(choice: &Choice, contexts: &Contexts, has_yes: bool) -> CliResult<Clu
 }
 
 /// The cluster that any command would use comes first. Unless the command line has named it, the other contexts follow.
-fn clusters(ui: &mut Ui, server: &ServerArgs) -> CliResult<Vec<Cluster>> {
-    let (choice, contexts) = (server.choose(ui)?, Contexts::load()?);
+fn clusters(ui: &mut Ui, session: &Session) -> CliResult<Vec<Cluster>> {
+    let server = session.options();
+    let choice = session.choose(ui)?;
+    let contexts = Contexts::load()?;
     let mut first = cluster(&choice, &contexts, server.has_yes())?;
     // The environment names only one registry and one set of workers.
     if let Some(url) = workers::known_url(&choice) {
@@ -216,8 +225,8 @@ fn clusters(ui: &mut Ui, server: &ServerArgs) -> CliResult<Vec<Cluster>> {
     }
 }
 
-async fn start_for_one(ui: &mut Ui, args: &Args) -> CliResult<Console> {
-    let clusters = clusters(ui, &args.server)?;
+async fn start_for_one(ui: &mut Ui, session: &Session, args: &Args) -> CliResult<Console> {
+    let clusters = clusters(ui, session)?;
     let journal = changes::journal_of(clusters.iter().map(|cluster| cluster.origin.servers.as_str()));
 
     let options = Options {
@@ -255,9 +264,9 @@ fn team_clusters(config: &Config, has_yes: bool) -> CliResult<Vec<Cluster>> {
     Ok(clusters)
 }
 
-async fn start_for_team(ui: &mut Ui, args: &Args, path: &std::path::Path) -> CliResult<Console> {
+async fn start_for_team(ui: &mut Ui, session: &Session, args: &Args, path: &std::path::Path) -> CliResult<Console> {
     let config = Config::read(path).map_err(|e| CliError::failed(e.to_string()))?;
-    let clusters = team_clusters(&config, args.server.has_yes())?;
+    let clusters = team_clusters(&config, session.options().has_yes())?;
 
     let options = Options {
         host: config.host.clone(),
@@ -277,7 +286,7 @@ async fn start_for_team(ui: &mut Ui, args: &Args, path: &std::path::Path) -> Cli
 ///
 /// # Errors
 /// The address is taken, or the settings of the chosen cluster are invalid.
-pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
+pub async fn run(ui: &mut Ui, session: &Session, args: Args) -> CliResult {
     system::raise_open_files_limit();
     args.log.install()?;
 
@@ -292,8 +301,8 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
 
     let mut stop_condition = StopCondition::new(false)?;
     let console = match &args.config {
-        Some(path) => start_for_team(ui, &args, path).await?,
-        None => start_for_one(ui, &args).await?,
+        Some(path) => start_for_team(ui, session, &args, path).await?,
+        None => start_for_one(ui, session, &args).await?,
     };
     writeln!(ui.out(), "ui.url={}", console.url())?;
     ui.flush()?;

@@ -5,13 +5,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kt_frame::args::http::HttpArgs;
+use kt_frame::args::kind::OptionKind;
 use kt_frame::args::lag::PolicyArgs;
 use kt_frame::args::lag::parse_interval;
 use kt_frame::args::tool::Purpose;
 use kt_frame::cluster::route::RouteArgs;
-use kt_frame::cluster::{Choice, ConnectionOptions, Source};
-use kt_frame::definition::{self, Command, Effect, Standalone};
-use kt_frame::process::runtime;
+use kt_frame::cluster::{Choice, ConnectionOptions, Session, Source};
+use kt_frame::definition::{self, Command, Effect, Runtime, Verb};
 use kt_frame::server::{LogArgs, StopCondition};
 use kt_frame::{CliError, CliResult, Dialect, Ui};
 use kt_monitor::{Cluster, Monitor, Protection, Receivers, Webhook, burrow_config};
@@ -30,12 +30,22 @@ pub(crate) static COMMAND: Command = Command {
     ],
     exit_codes: definition::SERVER_EXIT_CODES,
     effect: Effect::Exclusive,
-    ..Command::standalone::<Args>()
+    ..Command::of::<Args>()
 };
 
-impl Standalone for Args {
-    fn run(self, ui: &mut Ui) -> CliResult {
-        runtime::block_on_all(run(ui, self))?
+impl Verb for Args {
+    type Request = Self;
+
+    const CONNECTS: bool = false;
+    const HAS_FORMATS: bool = false;
+    const RUNTIME: Runtime = Runtime::AllThreads;
+
+    fn request(self, _: &Ui) -> CliResult<Self> {
+        Ok(self)
+    }
+
+    async fn run(ui: &mut Ui, _: &Session, args: Self) -> CliResult {
+        run(ui, args).await
     }
 }
 
@@ -62,7 +72,7 @@ pub struct Args {
     #[command(flatten)]
     http: HttpArgs,
     /// The time between polls. By default 10s.
-    #[arg(long, value_name = "DURATION", value_parser = parse_interval)]
+    #[arg(long, value_name = "DURATION", add = OptionKind::Duration, value_parser = parse_interval)]
     interval: Option<Duration>,
     /// Post each change of a verdict to this URL, as JSON.
     #[arg(long, value_name = "URL")]

@@ -7,10 +7,9 @@ use crate::{scripts, services};
 /// What a `kt` has, unless it is built with only the feature `core`.
 pub static PART: Part = Part {
     build: Some(BUILD),
-    nouns: &[&crate::dead_letters::NOUN],
+    nouns: &[&crate::backup::NOUN, &crate::dead_letters::NOUN],
     commands: &[
         &crate::analyze::COMMAND,
-        &crate::backup::COMMAND,
         &crate::chaos::COMMAND,
         &crate::connect::COMMAND,
         &crate::copy::COMMAND,

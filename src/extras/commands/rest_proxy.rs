@@ -3,9 +3,8 @@
 use kt_frame::args::http::HttpArgs;
 use kt_frame::args::opts::WAIT;
 use kt_frame::args::tool::Purpose;
-use kt_frame::cluster::{Access, ServerArgs};
-use kt_frame::definition::{self, Command, Effect, Standalone};
-use kt_frame::process::runtime;
+use kt_frame::cluster::{Access, Session};
+use kt_frame::definition::{self, Command, Effect, Runtime, Verb};
 use kt_frame::process::system;
 #[cfg(feature = "schemas")]
 use kt_frame::records::registry;
@@ -22,12 +21,21 @@ pub(crate) static COMMAND: Command = Command {
     examples: &[("kt rest-proxy --port PORT", "Serve a cluster over HTTP")],
     exit_codes: definition::SERVER_EXIT_CODES,
     effect: Effect::Exclusive,
-    ..Command::standalone::<Args>()
+    ..Command::of::<Args>()
 };
 
-impl Standalone for Args {
-    fn run(self, ui: &mut Ui) -> CliResult {
-        runtime::block_on_all(run(ui, self))?
+impl Verb for Args {
+    type Request = Self;
+
+    const HAS_FORMATS: bool = false;
+    const RUNTIME: Runtime = Runtime::AllThreads;
+
+    fn request(self, _: &Ui) -> CliResult<Self> {
+        Ok(self)
+    }
+
+    async fn run(ui: &mut Ui, session: &Session, args: Self) -> CliResult {
+        run(ui, session, args).await
     }
 }
 
@@ -63,8 +71,6 @@ pub struct Args {
     #[command(flatten)]
     http: HttpArgs,
     #[command(flatten)]
-    server: ServerArgs,
-    #[command(flatten)]
     log: LogArgs,
 }
 
@@ -72,15 +78,15 @@ pub struct Args {
 ///
 /// # Errors
 /// The address is taken, a setting is invalid, or the cluster does not answer.
-pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
+pub async fn run(ui: &mut Ui, session: &Session, args: Args) -> CliResult {
     system::raise_open_files_limit();
     args.log.install()?;
     let mut stop_condition = StopCondition::new(false)?;
-    let mut choice = args.server.choose(ui)?;
+    let mut choice = session.choose(ui)?;
     if !ui.common.has(WAIT) {
         choice = choice.waiting_by_itself();
     }
-    let mut options = ProxyOptions::new(choice.open(ui, Access::Change)?.connect)?;
+    let mut options = ProxyOptions::new(choice.open(ui, session, Access::Change)?.connect)?;
     (options.host, options.port) = (args.host, args.port);
     let protection = args.http.protection()?;
     options.tls = protection.tls.or(options.tls);

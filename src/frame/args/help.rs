@@ -75,11 +75,11 @@ pub(crate) fn arguments(tool: &Tool) -> String {
         let verbs: Vec<_> = tool.verbs.iter().map(|verb| verb.name).collect();
         text += &format!(" [{}]", verbs.join(" | "));
     }
-    if let Some(subject) = tool.subject {
+    if let Some(subject) = tool.subjects.first() {
         text += &format!(" [{}]", subject.name.to_uppercase());
     }
     if tool.reads_words {
-        text += if tool.subject.is_some() { "..." } else { " FILE..." };
+        text += if tool.subjects.is_empty() { " FILE..." } else { "..." };
     }
     text
 }

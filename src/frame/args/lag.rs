@@ -6,6 +6,7 @@ use std::time::Duration;
 use kt_ops::Names;
 use kt_ops::lag::{PerGroup, Policy};
 
+use crate::args::kind::OptionKind;
 use crate::args::names;
 use crate::args::time::parse_duration;
 use crate::{CliError, CliResult};
@@ -19,8 +20,8 @@ pub struct PolicyArgs {
     #[arg(long, value_name = "REGEX")]
     exclude_groups: Option<String>,
     /// Only the lag in the topics whose whole name matches.
-    #[arg(long, value_name = "REGEX")]
-    topics: Option<String>,
+    #[arg(short, long, alias = "topic", value_name = "REGEX")]
+    topics: Vec<String>,
     /// Exclude the lag in the topics whose whole name matches.
     #[arg(long, value_name = "REGEX")]
     exclude_topics: Option<String>,
@@ -28,13 +29,13 @@ pub struct PolicyArgs {
     #[arg(long, value_name = "[GROUPS=]N")]
     allowed_lag: Vec<String>,
     /// Ignore unread records up to this age. Repeatable, likewise.
-    #[arg(long, value_name = "[GROUPS=]DURATION")]
+    #[arg(long, value_name = "[GROUPS=]DURATION", add = OptionKind::Duration)]
     allowed_lag_time: Vec<String>,
     /// A group with more unread records is in error, even if it is catching up. Repeatable, likewise.
     #[arg(long, value_name = "[GROUPS=]N")]
     max_lag: Vec<String>,
     /// A group with an older unread record is in error. Repeatable, likewise.
-    #[arg(long, value_name = "[GROUPS=]DURATION")]
+    #[arg(long, value_name = "[GROUPS=]DURATION", add = OptionKind::Duration)]
     max_lag_time: Vec<String>,
 }
 
@@ -44,7 +45,11 @@ impl PolicyArgs {
     pub fn policy(&self) -> CliResult<Arc<Policy>> {
         Ok(Arc::new(Policy {
             groups: filter("groups", self.only_groups.as_deref(), self.exclude_groups.as_deref())?,
-            topics: filter("topics", self.topics.as_deref(), self.exclude_topics.as_deref())?,
+            topics: filter(
+                "topics",
+                names::any_of(&self.topics).as_deref(),
+                self.exclude_topics.as_deref(),
+            )?,
             allowed_lag: per_group("allowed-lag", &self.allowed_lag, records)?,
             allowed_lag_ms: per_group("allowed-lag-time", &self.allowed_lag_time, milliseconds)?,
             max_lag: per_group("max-lag", &self.max_lag, records)?,
@@ -54,7 +59,7 @@ impl PolicyArgs {
 
     /// Whether the user has said which groups or topics are meant.
     pub fn chooses(&self) -> bool {
-        self.only_groups.is_some() || self.topics.is_some()
+        self.only_groups.is_some() || !self.topics.is_empty()
     }
 }
 

@@ -13,6 +13,7 @@ pub mod http;
 pub mod json_layouts;
 pub mod json_value;
 pub mod key_values;
+pub mod kind;
 pub mod lag;
 pub mod names;
 pub mod opts;

@@ -24,6 +24,11 @@ pub fn parse_user(text: &str) -> Result<String, EmptyName> {
     parse(text.strip_prefix("User:").unwrap_or(text))
 }
 
+/// One regular expression for the values of a repeated option.
+pub fn any_of(patterns: &[String]) -> Option<String> {
+    (!patterns.is_empty()).then(|| patterns.join("|"))
+}
+
 /// The names that the value of an option matches.
 pub fn matching(option: &str, pattern: Option<&str>) -> CliResult<Option<Names>> {
     let Some(pattern) = pattern else { return Ok(None) };

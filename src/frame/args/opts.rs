@@ -7,6 +7,7 @@
 
 use std::fmt;
 
+use super::kind::OptionKind;
 use crate::{CliError, CliResult, Dialect, Invocation};
 
 /// Defines the options of a tool in a module `opt`: a constant for each, and `TABLE`, which lists them.
@@ -55,6 +56,10 @@ pub struct Opt {
     pub deprecated: bool,
     /// Whether it is an extension, which only `kt TOOL` accepts.
     pub extension: bool,
+    /// What the checks under `kt` must know about it.
+    pub kind: Option<OptionKind>,
+    /// Its other names under `kt`.
+    pub aliases: &'static [&'static str],
 }
 
 /// Options are equal if their names are.
@@ -85,6 +90,8 @@ impl Opt {
             required: false,
             deprecated: false,
             extension: false,
+            kind: None,
+            aliases: &[],
         }
     }
 
@@ -134,6 +141,16 @@ impl Opt {
         self
     }
 
+    pub const fn kind(mut self, kind: OptionKind) -> Self {
+        self.kind = Some(kind);
+        self
+    }
+
+    pub const fn aliases(mut self, aliases: &'static [&'static str]) -> Self {
+        self.aliases = aliases;
+        self
+    }
+
     pub const fn short(mut self, short: char) -> Self {
         self.short = Some(short);
         self
@@ -168,6 +185,7 @@ pub const NO_PAGER: &Opt = &Opt::flag("no-pager")
     .extension()
     .help("Do not use a pager for output that is longer than the screen.");
 pub const WAIT: &Opt = &Opt::value("wait", "DURATION")
+    .kind(OptionKind::Duration)
     .extension()
     .help("How long to wait for a cluster that does not respond, e.g. 60s or 5m (10s by default).");
 pub const VIA: &Opt = &Opt::value("via", "URL")
@@ -180,7 +198,7 @@ pub const PROPERTY: &Opt = &Opt::value("command-property", "KEY=VALUE")
     .short('X')
     .extension()
     .help("Set a client property. It overrides the context and --command-config. Repeatable.");
-/// These are not abbreviated, so that `--ma` stays `--max-messages`.
+/// The options that say how a cluster is reached.
 pub const ROUTE: [&Opt; 2] = [VIA, MAP];
 pub const JQ: &Opt = &Opt::value("jq", "EXPRESSION")
     .extension()
@@ -191,6 +209,12 @@ pub const DRY_RUN: &Opt = &Opt::flag("dry-run")
     .help("Only validate, and preview what would change.");
 pub const COMMON: &[Opt] = &[*OUTPUT, *JQ, *CONTEXT, *YES, *WAIT, *VIA, *MAP, *NO_PAGER];
 
+pub(crate) fn chooses_cluster(long: &str) -> bool {
+    let mut options = CONNECTION.into_iter().chain([CONTEXT, VIA, MAP, PROPERTY]);
+
+    options.any(|option| option.name == long)
+}
+
 /// A tool's options, and the common ones that it does not replace.
 pub fn with_common<'a>(of_tool: impl IntoIterator<Item = &'a Opt>) -> Vec<&'a Opt> {
     let mut all = Vec::from_iter(of_tool);
@@ -199,12 +223,7 @@ pub fn with_common<'a>(of_tool: impl IntoIterator<Item = &'a Opt>) -> Vec<&'a Op
     all
 }
 
-/// How `kt TOOL` asks for an action if none, or more than one, is given.
-pub fn choose_one(actions: &[&Opt]) -> String {
-    choose(&actions.iter().map(|o| o.name).collect::<Vec<_>>())
-}
-
-/// Like [`choose_one`], by the names of the actions.
+/// How `kt` asks for an action if none is given.
 pub fn choose(names: &[&str]) -> String {
     match names.split_last() {
         Some((last, rest)) if !rest.is_empty() => format!("choose one action: {} or {last}", rest.join(", ")),
@@ -216,7 +235,6 @@ pub fn choose(names: &[&str]) -> String {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum OptError {
     Unrecognized(String),
-    Ambiguous(String, Vec<&'static str>),
     MissingArgument(&'static str),
     MissingRequired(Vec<&'static str>),
     Multiple(&'static str),
@@ -228,7 +246,7 @@ impl OptError {
     /// The class of jopt-simple's exception.
     pub fn exception(&self) -> &'static str {
         match self {
-            Self::Unrecognized(_) | Self::Ambiguous(..) => "joptsimple.UnrecognizedOptionException",
+            Self::Unrecognized(_) => "joptsimple.UnrecognizedOptionException",
             Self::MissingArgument(_) => "joptsimple.OptionMissingRequiredArgumentException",
             Self::MissingRequired(_) => "joptsimple.MissingRequiredOptionsException",
             Self::Multiple(_) => "joptsimple.MultipleArgumentsForOptionException",
@@ -242,7 +260,6 @@ impl fmt::Display for OptError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Unrecognized(name) => write!(f, "{name} is not a recognized option"),
-            Self::Ambiguous(name, all) => write!(f, "{name} is short for several options: {}", all.join(", ")),
             Self::MissingArgument(name) => write!(f, "Option {name} requires an argument"),
             Self::MissingRequired(names) => write!(f, "Missing required option(s) [{}]", names.join(", ")),
             Self::Multiple(name) => write!(
@@ -298,16 +315,7 @@ pub fn parse(opts: &'static [Opt], invocation: Invocation, argv: &[String]) -> R
             Some((name, value)) => (name, Some(value)),
             None => (word.strip_prefix("--").or(word.strip_prefix('-')).unwrap_or(word), None),
         };
-        let (opt, inline) = match lookup(opts, dialect, word, name) {
-            // `-K=`
-            Ok(opt) if inline == Some("") && dialect.has_extensions() && word.len() == 3 => (opt, Some("=")),
-            Ok(opt) => (opt, inline),
-            Err(e) => {
-                let cluster = Cluster::of(opts, dialect, word).ok_or(e)?;
-                parsed.given.extend(cluster.flags.into_iter().map(|flag| (flag, None)));
-                (cluster.last, cluster.value)
-            }
-        };
+        let opt = lookup(opts, dialect, word, name)?;
         let value = match (opt.arity, inline) {
             (Arity::Flag, _) => None,
             (_, Some(v)) => Some(v.to_string()),
@@ -330,30 +338,6 @@ pub fn parse(opts: &'static [Opt], invocation: Invocation, argv: &[String]) -> R
     Ok(parsed)
 }
 
-/// One-letter options in one word.
-struct Cluster<'a> {
-    flags: Vec<&'static Opt>,
-    last: &'static Opt,
-    /// What is attached to the last one.
-    value: Option<&'a str>,
-}
-
-impl<'a> Cluster<'a> {
-    fn of(opts: &'static [Opt], dialect: Dialect, word: &'a str) -> Option<Self> {
-        let mut letters = word.strip_prefix('-').filter(|_| dialect.has_extensions())?.chars();
-        let mut flags = Vec::new();
-        loop {
-            let letter = letters.next()?;
-            let last = opts.iter().chain(COMMON).find(|opt| opt.short == Some(letter))?;
-            let value = Some(letters.as_str()).filter(|rest| !rest.is_empty());
-            if last.arity != Arity::Flag || value.is_none() {
-                return Some(Self { flags, last, value });
-            }
-            flags.push(last);
-        }
-    }
-}
-
 fn looks_like_option(word: &str) -> bool {
     word.len() > 1 && word.starts_with('-')
 }
@@ -368,32 +352,9 @@ fn lookup(opts: &'static [Opt], dialect: Dialect, word: &str, name: &str) -> Res
     if let Some(o) = visible().find(|o| o.name == name) {
         return Ok(o);
     }
-    let long = word.starts_with("--");
-    let mut letters = name.chars();
-    if !long
-        && dialect.has_extensions()
-        && let (Some(c), None) = (letters.next(), letters.next())
-        && let Some(o) = visible().find(|o| o.short == Some(c))
-    {
-        return Ok(o);
-    }
-    if dialect.has_extensions() && name.len() > 1 {
-        let candidates: Vec<_> = visible()
-            .filter(|o| o.name.starts_with(name) && !ROUTE.contains(o))
-            .collect();
-        match candidates.as_slice() {
-            [one] => return Ok(one),
-            [] => {}
-            several => {
-                return Err(OptError::Ambiguous(
-                    name.to_string(),
-                    several.iter().map(|o| o.name).collect(),
-                ));
-            }
-        }
-    }
+
     // After a single dash, jopt-simple parses a cluster of letters and reports the first unknown one.
-    let unknown = if long || dialect.has_extensions() {
+    let unknown = if word.starts_with("--") || dialect.has_extensions() {
         name.to_string()
     } else {
         name.chars().take(1).collect()
@@ -588,10 +549,12 @@ mod tests {
 
     #[test]
     fn only_kt_accepts_prefixes_and_extensions() {
-        assert!(read(Invocation::Kt, "--part 3").unwrap().has(opt::PARTITIONS));
         assert!(read(Invocation::Kt, "--extra").is_ok());
-        assert!(read(Invocation::Kt, "-o json").is_ok());
-        assert!(matches!(read(Invocation::Kt, "--topi x"), Err(OptError::Ambiguous(..))));
+        assert!(read(Invocation::Kt, "--output json").is_ok());
+        assert!(matches!(
+            read(Invocation::Kt, "--topi x"),
+            Err(OptError::Unrecognized(_))
+        ));
         for line in ["--part 3", "--extra", "-o json", "--topi x"] {
             assert!(
                 matches!(read(Invocation::Script, line), Err(OptError::Unrecognized(_))),

@@ -5,6 +5,7 @@ use std::pin::Pin;
 
 use crate::args::argparse::Command;
 use crate::args::opts::{Opt, Parsed};
+use crate::cluster::Session;
 use crate::ui::Ui;
 use crate::ui::error::CliResult;
 use crate::ui::table::Shape;
@@ -31,14 +32,18 @@ pub struct Tool {
     /// Whether Kafka's script prints the full help after a parse error, and not just the message.
     pub help_after_error: bool,
     pub grammar: Grammar,
-    pub run: for<'a> fn(&'a mut Ui, Line) -> Running<'a>,
+    pub run: for<'a> fn(&'a mut Ui, &'a Session, Line) -> Running<'a>,
     /// What the tool does, in a few plain words for `kt --help`.
     pub summary: &'static str,
     pub purpose: Purpose,
     /// The actions. A command line needs one of them. `kt TOOL` also takes them without dashes: `kt topics list`.
     pub verbs: &'static [&'static Opt],
-    /// The option that a word without dashes stands for: `kt topics describe orders`.
-    pub subject: Option<&'static Opt>,
+    /// The options that only some actions obey, each set with the names of those actions.
+    pub scopes: &'static [(&'static [&'static str], &'static [&'static str])],
+    /// The option that a word without dashes stands for: the first of these that the action has.
+    pub subjects: &'static [&'static Opt],
+    /// Whether its first word begins a command with options of its own.
+    pub ends_with_command: bool,
     /// Whether `kt TOOL` reads words without dashes itself.
     pub reads_words: bool,
     /// Command lines for help and man pages, each with what it does. A test runs them.
@@ -58,11 +63,13 @@ impl Tool {
         commands: &[],
         help_after_error: false,
         grammar: Grammar::JoptSimple,
-        run: |_, _| Box::pin(async { Ok(()) }),
+        run: |_, _, _| Box::pin(async { Ok(()) }),
         summary: "",
         purpose: Purpose::Cluster,
         verbs: &[],
-        subject: None,
+        scopes: &[],
+        subjects: &[],
+        ends_with_command: false,
         reads_words: false,
         examples: &[],
         shapes: &[],
@@ -146,10 +153,10 @@ pub struct Line {
     pub options: Parsed,
 }
 
-/// Converts an `async fn(&mut Ui, Line) -> CliResult` to the type of [`Tool`]'s `run`.
+/// Converts an `async fn(&mut Ui, &Session, Line) -> CliResult` to the type of [`Tool`]'s `run`.
 #[macro_export]
 macro_rules! runs {
     ($f:path) => {
-        |ui, line| Box::pin($f(ui, line))
+        |ui, session, line| Box::pin($f(ui, session, line))
     };
 }

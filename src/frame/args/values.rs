@@ -6,6 +6,7 @@ use std::time::Duration;
 use chrono::Utc;
 
 use super::time::{parse_duration, parse_time};
+use crate::{CliError, CliResult};
 
 /// Longer ones do not fit into a deadline.
 const MAX_DURATION: Duration = Duration::from_secs(100 * 365 * 86_400);
@@ -57,9 +58,48 @@ pub fn whole_number<T: TryFrom<u64>>(text: &str) -> Result<T, InvalidValue> {
     T::try_from(number).map_err(|_| InvalidValue::OutOfRange)
 }
 
-/// A number of records in `--last`. A duration there has become `--from-time` before the options are parsed.
-pub fn last(text: &str) -> Result<usize, InvalidValue> {
-    whole_number(text).map_err(|_| InvalidValue::Expected("a number of records, or a duration such as 10m"))
+/// The value of `--last`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Last {
+    Records(usize),
+    /// In milliseconds since 1970.
+    Since(i64),
+}
+
+pub fn last(text: &str) -> Result<Last, InvalidValue> {
+    let since = || duration(text).map(time_ago_ms).map(Last::Since);
+
+    whole_number(text)
+        .map(Last::Records)
+        .or_else(|_| since())
+        .map_err(|_| InvalidValue::Expected("a number of records, or a duration such as 10m"))
+}
+
+impl Last {
+    pub fn records(self) -> Option<usize> {
+        match self {
+            Self::Records(count) => Some(count),
+            Self::Since(_) => None,
+        }
+    }
+
+    /// The start that `--from-time` or `--last` gives.
+    pub fn start_ms(last: Option<Self>, from_time: Option<i64>) -> CliResult<Option<i64>> {
+        match (last, from_time) {
+            (Some(Self::Since(_)), Some(_)) => Err(CliError::usage(
+                "--last with a duration cannot be used with --from-time",
+            )),
+            (Some(Self::Since(ms)), None) => Ok(Some(ms)),
+            (_, from_time) => Ok(from_time),
+        }
+    }
+}
+
+/// In milliseconds since 1970. It is never negative, because ListOffsets has other meanings for that.
+pub fn time_ago_ms(age: Duration) -> i64 {
+    let age_ms = i64::try_from(age.as_millis()).unwrap_or(i64::MAX);
+
+    Utc::now().timestamp_millis().saturating_sub(age_ms).max(0)
 }
 
 #[cfg(test)]

@@ -216,13 +216,10 @@ impl Choice {
     /// that options name, `--context`, `KT_BOOTSTRAP_SERVER`, the file in `KT_CLIENT_CONFIG`, the current context (unless
     /// there is a properties file), `localhost:9092`. Scripts have only the first two, like Kafka's.
     ///
+    /// `name` is the value of `--context`. In a batch, its options stand in for missing ones.
+    ///
     /// # Errors
     /// The properties file cannot be read, or the context does not exist.
-    pub fn new(ui: &Ui, given: ConnectionOptions<'_>) -> CliResult<Self> {
-        ui.session().choose_with(ui, given)
-    }
-
-    /// Like [`Choice::new`], with the value of `--context`. In a batch, its options stand in for missing ones.
     pub fn in_context(ui: &Ui, session: &Session, name: Option<&str>, given: ConnectionOptions<'_>) -> CliResult<Self> {
         // These two may come to borrow from the pool, so they are declared after it.
         let pool = session.pool();
@@ -241,7 +238,7 @@ impl Choice {
         Ok(choice)
     }
 
-    /// Like [`Choice::new`], with the value of `--context`. It knows neither batches nor ZooKeeper.
+    /// Like [`Choice::in_context`], with the value of `--context`. It knows neither batches nor ZooKeeper.
     pub fn find(dialect: Dialect, name: Option<&str>, given: ConnectionOptions<'_>) -> CliResult<Self> {
         let load = |file: &str| read_properties(dialect, file);
         let file_props = given.config_file.map(load).transpose()?;
@@ -399,12 +396,7 @@ impl Choice {
     ///
     /// # Errors
     /// The command would change a protected cluster, and `--yes` is missing.
-    pub fn open(self, ui: &Ui, access: Access) -> CliResult<Target> {
-        self.open_in(ui, &ui.session(), access)
-    }
-
-    /// See [`Choice::open`].
-    pub fn open_in(mut self, ui: &Ui, session: &Session, access: Access) -> CliResult<Target> {
+    pub fn open(mut self, ui: &Ui, session: &Session, access: Access) -> CliResult<Target> {
         let dialect = ui.dialect();
         if let Some(trial) = session.trial() {
             return Ok(Target {
@@ -490,9 +482,9 @@ impl Choice {
     /// Like [`Self::open`], for an administrative tool. As `kt TOOL`, it is [observing](Self::observing) if it only reads.
     pub fn open_for_admin(self, ui: &Ui, session: &Session, access: Access) -> CliResult<Target> {
         if ui.dialect().has_extensions() && (access == Access::Read || session.is_dry_run()) {
-            return self.observing().open_in(ui, session, access);
+            return self.observing().open(ui, session, access);
         }
-        self.open_in(ui, session, access)
+        self.open(ui, session, access)
     }
 
     pub fn origin(&self) -> Origin {

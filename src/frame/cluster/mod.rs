@@ -28,6 +28,7 @@ use std::time::Duration;
 
 use super::ui::count;
 use super::{CliResult, Dialect, Ui};
+use crate::args::kind::OptionKind;
 use crate::args::opts::{self, Parsed};
 use crate::process::shutdown;
 use kt_client::admin::Admin;
@@ -132,7 +133,7 @@ pub struct ServerArgs {
     #[arg(short, long)]
     yes: bool,
     /// How long to wait for a cluster that does not respond, e.g. 60s or 5m.
-    #[arg(long, value_name = "DURATION", action = clap::ArgAction::Set)]
+    #[arg(long, value_name = "DURATION", add = OptionKind::Duration, action = clap::ArgAction::Set)]
     wait: Vec<String>,
     #[command(flatten)]
     route: route::RouteArgs,
@@ -167,10 +168,10 @@ impl ServerArgs {
     /// Makes these the common options of the command, and chooses the cluster.
     ///
     /// # Errors
-    /// See [`Choice::new`].
-    pub fn choose(&self, ui: &mut Ui) -> CliResult<Choice> {
+    /// See [`Choice::in_context`].
+    pub fn choose(&self, ui: &mut Ui, session: &Session) -> CliResult<Choice> {
         self.apply(ui);
-        Choice::new(ui, self.given())
+        session.choose_with(ui, self.given())
     }
 
     /// Makes these the common options of the command.
@@ -251,7 +252,7 @@ impl ServerArgs {
         }
     }
 
-    /// For [`Choice::new`], after `ServerArgs::apply`.
+    /// For [`Choice::in_context`], after `ServerArgs::apply`.
     pub fn given(&self) -> ConnectionOptions<'_> {
         ConnectionOptions {
             servers: self.bootstrap_server.as_deref(),
@@ -265,10 +266,8 @@ impl Target {
     /// Chooses and opens the cluster of a tool whose connection options have the usual names.
     ///
     /// # Errors
-    /// See [`ConnectionOptions::of`], [`Choice::new`] and [`Choice::open`].
-    pub fn open(ui: &Ui, options: &Parsed, access: Access) -> CliResult<Self> {
-        let session = &ui.session();
-
+    /// See [`ConnectionOptions::of`], [`Choice::in_context`] and [`Choice::open`].
+    pub fn open(ui: &Ui, session: &Session, options: &Parsed, access: Access) -> CliResult<Self> {
         session
             .choose_with(ui, ConnectionOptions::of(options)?)?
             .open_for_admin(ui, session, access)
@@ -279,9 +278,7 @@ impl Target {
     ///
     /// # Errors
     /// See [`Target::open`].
-    pub fn open_over_controllers(ui: &Ui, options: &Parsed, access: Access) -> CliResult<Self> {
-        let session = &ui.session();
-
+    pub fn open_over_controllers(ui: &Ui, session: &Session, options: &Parsed, access: Access) -> CliResult<Self> {
         Choice::over_controllers(ui, session, ConnectionOptions::of(options)?)?.open_for_admin(ui, session, access)
     }
 

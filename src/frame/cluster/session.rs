@@ -53,7 +53,7 @@ impl Session {
         }
     }
 
-    /// The connection options of the verb. They are empty for scripts and standalone commands, which declare theirs.
+    /// The connection options of the verb. They are empty for scripts, which declare theirs.
     pub fn options(&self) -> &ServerArgs {
         &self.options
     }
@@ -63,7 +63,7 @@ impl Session {
         self.choose_with(ui, self.options.given())
     }
 
-    /// Finds the cluster that `given` means, as [`Choice::new`] describes.
+    /// Finds the cluster that `given` means, as [`Choice::in_context`] describes.
     pub fn choose_with(&self, ui: &Ui, given: ConnectionOptions<'_>) -> CliResult<Choice> {
         let context = ui.common.value(crate::args::opts::CONTEXT)?;
 
@@ -137,6 +137,7 @@ impl Session {
     pub fn begin_change_with_rows(&self, ui: &Ui, is_dry_run: bool) -> Access {
         if is_dry_run && ui.dialect().has_safeguards() {
             self.state.dry_run.lock().get_or_insert(DryRun::OfCommand(None));
+            ui.is_dry_run.set(true);
         }
 
         Access::change_if(!is_dry_run)
@@ -155,6 +156,7 @@ impl Session {
     /// success, so `ui` is silent until [`Session::end_dry_run`] prints the changes.
     pub fn begin_dry_run(&self, ui: &mut Ui) {
         *self.state.dry_run.lock() = Some(DryRun::OfGate(Gate::dry_run()));
+        ui.is_dry_run.set(true);
         ui.set_silent(true);
     }
 
@@ -177,6 +179,7 @@ impl Session {
             return end;
         };
 
+        ui.is_dry_run.set(false);
         dry_run.report(ui, self, end)
     }
 
@@ -303,7 +306,7 @@ mod tests {
     #[test]
     fn a_change_without_the_option_stays_in_the_dry_run_of_its_batch() {
         let mut ui = ui(Invocation::Kt);
-        let session = ui.session();
+        let session = Session::default();
         let of_verb = session.with_options(ServerArgs::default());
 
         session.begin_dry_run(&mut ui);
@@ -318,7 +321,7 @@ mod tests {
     #[test]
     fn a_script_begins_no_dry_run() {
         let mut ui = ui(Invocation::Script);
-        let session = ui.session();
+        let session = Session::default();
 
         assert_eq!(session.begin_action(&mut ui, true, true), Access::Change);
         assert!(!session.is_dry_run());

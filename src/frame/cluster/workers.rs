@@ -12,7 +12,9 @@ use kt_ops::plan::{Gate, Outcome};
 
 use super::contexts_file::{Context, Contexts};
 use super::{Choice, connect_deadline, properties_file};
+use crate::args::kind::OptionKind;
 use crate::args::time::parse_duration;
+use crate::cluster::Session;
 use crate::process::shutdown;
 use crate::ui::edits;
 use crate::ui::progress::{self, Work};
@@ -128,8 +130,8 @@ impl Connect {
     ///
     /// # Errors
     /// They are protected, or do not answer.
-    pub fn check_protection(&self, ui: &Ui) -> CliResult {
-        if ui.has_yes() || ui.session().is_dry_run() {
+    pub fn check_protection(&self, ui: &Ui, session: &Session) -> CliResult {
+        if ui.has_yes() || session.is_dry_run() {
             return Ok(());
         }
         check_protection(&self.workers)
@@ -139,7 +141,14 @@ impl Connect {
     ///
     /// # Errors
     /// The workers do not answer before the first.
-    pub async fn apply(&self, ui: &Ui, admin: Option<&Admin>, steps: &[Step], stage: Stage) -> CliResult<Vec<Outcome>> {
+    pub async fn apply(
+        &self,
+        ui: &Ui,
+        session: &Session,
+        admin: Option<&Admin>,
+        steps: &[Step],
+        stage: Stage,
+    ) -> CliResult<Vec<Outcome>> {
         let steps = Vec::from_iter(steps.iter().filter(|step| stage.has(step)));
         if steps.is_empty() {
             return Ok(Vec::new());
@@ -147,7 +156,7 @@ impl Connect {
         shutdown::report_progress(|| "some changes may have been made".to_owned());
         let apply = |gate: Option<&Gate>| Step::apply_all(steps.iter().copied(), &self.workers, gate);
         let Some(admin) = admin else {
-            return Ok(apply(self.gate(ui)?.as_deref()));
+            return Ok(apply(self.gate(ui, session)?.as_deref()));
         };
         let gate = admin.attachment::<Gate>();
         if let Some(gate) = gate {
@@ -160,14 +169,14 @@ impl Connect {
     ///
     /// # Errors
     /// The workers do not answer.
-    pub fn gate(&self, ui: &Ui) -> CliResult<Option<Arc<Gate>>> {
+    pub fn gate(&self, ui: &Ui, session: &Session) -> CliResult<Option<Arc<Gate>>> {
         let cluster_id = self.workers.cluster_id()?;
         let place = Origin {
             cluster_id,
             ..self.origin.clone()
         };
 
-        Ok(Some(ui.session().gate_of_service(ui, place)?))
+        Ok(Some(session.gate_of_service(ui, place)?))
     }
 }
 
@@ -175,17 +184,18 @@ impl Connect {
 pub struct Running {
     /// Wait until the connector and all its tasks are RUNNING, by default up to 60s. Exit with 1 if one fails.
     #[arg(long, value_name = "DURATION", num_args = 0..=1, require_equals = true, default_missing_value = "60s", value_parser = parse_duration)]
+    #[arg(add = OptionKind::Duration)]
     wait_running: Option<Duration>,
 }
 
 impl Running {
     /// # Errors
     /// It was asked for, and a connector does not get to run.
-    pub fn wait(&self, ui: &mut Ui, workers: &Workers, names: &[String]) -> CliResult {
+    pub fn wait(&self, ui: &mut Ui, session: &Session, workers: &Workers, names: &[String]) -> CliResult {
         let Some(limit) = self.wait_running else {
             return Ok(());
         };
-        if ui.session().is_dry_run() || names.is_empty() {
+        if session.is_dry_run() || names.is_empty() {
             return Ok(());
         }
 

@@ -4,14 +4,14 @@ mod harms;
 
 use std::sync::Arc;
 
-use super::compat::Meaning;
+use super::line::Meaning;
 use super::registry::Target;
 use super::{line, trial};
 use crate::args::opts;
 use crate::args::tool::Purpose;
+use crate::cluster::Session;
 use crate::cluster::opened::Pool;
-use crate::cluster::{ServerArgs, Session};
-use crate::definition::{Command, Effect, Standalone};
+use crate::definition::{Command, Effect, Runtime, Verb};
 use crate::process::runtime;
 use crate::{CliError, CliResult, Ui};
 use kt_formats::text;
@@ -28,16 +28,25 @@ pub static COMMAND: Command = Command {
         "Run the commands in a file, and authenticate only once",
     )],
     effect: Effect::Exclusive,
-    ..Command::standalone::<Args>()
+    ..Command::of::<Args>()
 };
 
-impl Standalone for Args {
-    fn run(self, ui: &mut Ui) -> CliResult {
-        let end = run(ui, &self);
+impl Verb for Args {
+    type Request = Self;
+
+    const HAS_FORMATS: bool = false;
+    const RUNTIME: Runtime = Runtime::None;
+
+    fn request(self, _: &Ui) -> CliResult<Self> {
+        Ok(self)
+    }
+
+    async fn run(ui: &mut Ui, session: &Session, args: Self) -> CliResult {
+        let end = run(ui, session, &args);
 
         // The file may have been refused before any of its lines ran.
-        if end.is_err() && !self.dry_run {
-            ui.session().changes().begin_attempt(None);
+        if end.is_err() && !args.dry_run {
+            session.changes().begin_attempt(None);
         }
         end
     }
@@ -51,13 +60,11 @@ pub struct Args {
     /// Show what each line would change, and change nothing.
     #[arg(long)]
     dry_run: bool,
-    #[command(flatten)]
-    server: ServerArgs,
 }
 
 /// # Errors
 /// A line is no valid command or is known to do harm, in which case none runs, or a command fails.
-pub fn run(ui: &mut Ui, args: &Args) -> CliResult {
+pub fn run(ui: &mut Ui, session: &Session, args: &Args) -> CliResult {
     let (name, text) = match args.file.as_str() {
         "-" => (text::stdin::NAME, text::read_stdin()?),
         file => (file, text::read_file(file)?),
@@ -66,26 +73,25 @@ pub fn run(ui: &mut Ui, args: &Args) -> CliResult {
         |(line, why): Numbered<String>| CliError::failed(format!("{name}, line {line}: {why}\nnothing was run"));
     let commands = parse(&text).map_err(refusal)?;
 
-    let session = &ui.session();
-    session.share_clients(Arc::new(Pool::new(args.server.clone())));
-    let trials = Arc::new(Pool::new(args.server.clone()));
+    session.share_clients(Arc::new(Pool::new(session.options().clone())));
+    let trials = Arc::new(Pool::new(session.options().clone()));
     let accepted_harms: Vec<_> = ui.common.values(opts::ACCEPT).map(str::to_owned).collect();
     ui.connection_options_of_batch = ui.connection_options.clone();
 
     runtime::sharing(|| {
         check(&trials, &commands).map_err(refusal)?;
         if !args.dry_run {
-            harms::check(ui, &args.server, &commands).map_err(refusal)?;
+            harms::check(ui, session, &commands).map_err(refusal)?;
         }
 
         for (n, (line, words)) in commands.iter().enumerate() {
             ui.reset();
-            args.server.hand_down(words, &mut ui.common);
+            session.options().hand_down(words, &mut ui.common);
             accepted_harms.iter().try_for_each(|id| ui.accept(id))?;
 
             let end = match args.dry_run {
                 true => dry_run(ui, session, &trials, &format!("{name}, line {line}"), words),
-                false => line::run(ui, words),
+                false => line::run(ui, session, words),
             };
             let Err(e) = end else {
                 continue;
@@ -116,7 +122,7 @@ pub fn run(ui: &mut Ui, args: &Args) -> CliResult {
 
 fn target(words: &[String]) -> Option<Target> {
     match super::line::meaning(words) {
-        Ok(Meaning::Command(line)) => Some(line.target),
+        Ok(Meaning::Command(line)) => Some(line.target()),
         _ => None,
     }
 }
@@ -165,7 +171,7 @@ fn dry_run(ui: &mut Ui, session: &Session, trials: &Arc<Pool>, place: &str, word
     if is_managing {
         session.begin_dry_run(ui);
     }
-    line::run(ui, if is_managing { words } else { &dry })
+    line::run(ui, session, if is_managing { words } else { &dry })
 }
 
 /// With the number of its line.
@@ -201,8 +207,8 @@ fn words(line: &str) -> Result<Vec<String>, String> {
     }
 
     match super::line::meaning(&words).map_err(|refusal| refusal.to_string())? {
-        Meaning::Command(line) if line.target.effect() == Effect::Exclusive && !line.asks_for_help => {
-            Err(format!("'kt {}' cannot be a part of a batch", line.target.name()))
+        Meaning::Command(line) if line.target().effect() == Effect::Exclusive && !line.asks_for_help() => {
+            Err(format!("'kt {}' cannot be a part of a batch", line.target().name()))
         }
         _ => Ok(words),
     }

@@ -4,14 +4,16 @@
 use std::path::{Path, PathBuf};
 
 use super::{completions, manual, reference};
-use crate::definition::{Command, Standalone};
+use crate::cluster::Session;
+use crate::definition::{Command, Effect, Runtime, Verb};
 use crate::{CliError, CliResult, Ui};
 
 pub static COMMAND: Command = Command {
     name: "generate",
     about: "Write completions, man pages and docs/output.md",
     is_hidden: true,
-    ..Command::standalone::<Args>()
+    effect: Effect::Other,
+    ..Command::of::<Args>()
 };
 
 #[derive(Debug, clap::Args)]
@@ -20,9 +22,19 @@ struct Args {
     dir: PathBuf,
 }
 
-impl Standalone for Args {
-    fn run(self, _: &mut Ui) -> CliResult {
-        run(&self.dir)
+impl Verb for Args {
+    type Request = Self;
+
+    const CONNECTS: bool = false;
+    const HAS_FORMATS: bool = false;
+    const RUNTIME: Runtime = Runtime::None;
+
+    fn request(self, _: &Ui) -> CliResult<Self> {
+        Ok(self)
+    }
+
+    async fn run(_: &mut Ui, _: &Session, args: Self) -> CliResult {
+        run(&args.dir)
     }
 }
 

@@ -7,12 +7,14 @@ use clap::builder::StyledStr;
 use clap::{Arg, Command};
 use indexmap::IndexSet;
 
-use super::compat::Canonical;
+use super::arrange::Line;
 use super::registry::{self, Target};
-use super::{search, tree};
+use super::search;
+use super::tree::{self, is_global};
+use crate::args::opts::NO_PAGER;
 use crate::definition::Example;
 use crate::ui::layout;
-use crate::{CliError, CliResult, Tool, Ui};
+use crate::{CliResult, Tool, Ui};
 
 const WIDTH: usize = 120;
 
@@ -23,8 +25,8 @@ const SHORT_WIDTH: usize = 80;
 const INDENT_AND_GAP: usize = "  -t, ".len() + 2;
 
 /// False for the scripts that take raw arguments, which only their own usage describes.
-pub(super) fn covers(line: &Canonical) -> bool {
-    let Target::Script(tool) = line.target else {
+pub(super) fn covers(line: &Line) -> bool {
+    let Target::Script(tool) = line.target() else {
         return true;
     };
 
@@ -32,9 +34,9 @@ pub(super) fn covers(line: &Canonical) -> bool {
     has_table && !registry::passes_arguments_on(tool.names[0])
 }
 
-pub(super) fn print(ui: &mut Ui, line: &Canonical) -> CliResult {
-    let page = Page::of(line)?;
-    let help = if line.wants_short_help {
+pub(super) fn print(ui: &mut Ui, line: &Line) -> CliResult {
+    let page = Page::of(line);
+    let help = if line.options().any(|option| option.spelling == "-h") {
         page.short()
     } else {
         page.full()
@@ -46,7 +48,7 @@ pub(super) fn print(ui: &mut Ui, line: &Canonical) -> CliResult {
         help.to_string()
     };
 
-    if line.arguments.iter().any(|word| word == "--no-pager") {
+    if line.has(NO_PAGER.name) {
         ui.disable_pager();
     }
     ui.paged(|ui| Ok(ui.write_styled(&text)?))
@@ -63,29 +65,28 @@ struct Page {
 }
 
 impl Page {
-    fn of(line: &Canonical) -> CliResult<Self> {
-        let mut name = line.target.name().to_owned();
-        let found = tree::find(&name).ok_or_else(|| CliError::failed(format!("there is no help for {name}")))?;
-
+    fn of(line: &Line) -> Self {
         // Building passes the shared options down to the subcommands.
-        let mut command = found.disable_help_subcommand(true).bin_name(format!("kt {name}"));
+        let mut command = tree::node(line.name).bin_name(format!("kt {}", line.name));
         command.build();
-        if let Some(below) = line.arguments.first().and_then(|verb| command.find_subcommand(verb)) {
+
+        let mut name = line.name.to_owned();
+        if let Some(below) = line.verb.as_ref().and_then(|verb| command.find_subcommand(&verb.name)) {
             name = format!("{name} {}", below.get_name());
             command = below.clone();
         }
 
-        command = match line.target {
+        command = match line.target() {
             Target::Script(tool) => as_script(command, &name, tool),
             Target::Noun(_) => command.override_usage(format!("kt {name} COMMAND [OPTIONS]")),
             Target::Command(_) => command,
         };
 
-        Ok(Self {
+        Self {
             name,
             global_options: global_options(&command),
             command: command.max_term_width(WIDTH).mut_args(hide_if_global),
-        })
+        }
     }
 
     /// Shows the long texts, but in clap's compact layout.
@@ -152,7 +153,7 @@ impl Page {
 
     /// Says that the command also takes the command line of Kafka's script, if there is one.
     fn kafkas_spelling(&self) -> Option<String> {
-        let of_first_verb = || registry::script(&format!("{} {}", self.name, registry::verbs_of(&self.name).next()?));
+        let of_first_verb = || registry::script(registry::noun(&self.name)?.verbs.first()?.name);
         let tool = registry::script(&self.name).or_else(of_first_verb)?;
 
         let name = tool.names[0];
@@ -212,10 +213,6 @@ fn with_first_sentence(arg: Arg, width: usize) -> Arg {
     arg.help(lines.join("\n")).long_help(None)
 }
 
-pub fn is_global(arg: &Arg) -> bool {
-    arg.get_help_heading() == Some(tree::HEADING)
-}
-
 fn hide_if_global(arg: Arg) -> Arg {
     if is_global(&arg) { arg.hide(true) } else { arg }
 }
@@ -234,7 +231,7 @@ fn global_options(command: &Command) -> String {
     let mut options: Vec<_> = command
         .get_arguments()
         .chain(of_verbs)
-        .filter(|arg| is_global(arg))
+        .filter(|arg| is_global(arg) && !arg.is_hide_set())
         .collect();
     options.sort_by_key(|option| option.get_display_order());
 
@@ -264,7 +261,7 @@ fn as_script(command: Command, name: &str, tool: &Tool) -> Command {
 
 /// A script's deprecated options are hidden only from completions and man pages.
 fn reveal_deprecated(arg: Arg) -> Arg {
-    if !arg.is_hide_set() || arg.is_positional() {
+    if !arg.is_hide_set() || arg.is_positional() || is_global(&arg) {
         return arg;
     }
 

@@ -2,12 +2,16 @@
 
 use clap::ArgMatches;
 
-use super::compat::syntax::Syntax;
-use super::compat::{self, Canonical, Meaning, Mistake, Notes, Refusal, guesses};
-use super::registry::{self, Target};
-use super::{help, overview, parser, related, script, search, tree};
-use crate::args::tool::{KAFKA_VERSION, Tool};
-use crate::args::{opts, time};
+use super::arrange::{self, Line, Notes};
+use super::hints::{self, guesses};
+use super::mistake::Mistake;
+use super::registry::Target;
+use super::tokens::{self, Token};
+use super::tree::{JSON, LOG_REQUESTS};
+use super::{checks, help, overview, parser, script, search};
+use crate::args::kind::OptionKind;
+use crate::args::opts::{self, ACCEPT, OUTPUT};
+use crate::args::tool::KAFKA_VERSION;
 use crate::cluster::Session;
 use crate::definition::{Command, Effect};
 use crate::process::shutdown;
@@ -29,14 +33,14 @@ impl From<CliResult> for End {
 }
 
 /// Runs the command that the words after `kt` name, and prints its error.
-pub(crate) fn run(ui: &mut Ui, words: &[String]) -> CliResult {
-    let End { target, result } = run_silently(ui, words);
-    let is_preview = ui.session().is_dry_run() || words.iter().any(|word| word == "--dry-run");
-    let result = ui.session().end_dry_run(ui, result);
+pub(crate) fn run(ui: &mut Ui, session: &Session, words: &[String]) -> CliResult {
+    let End { target, result } = run_silently(ui, session, words);
+    let is_preview = session.is_dry_run() || words.iter().any(|word| word == "--dry-run");
+    let result = session.end_dry_run(ui, result);
 
     // A mistake in the command line ends a change before it has opened its cluster.
     if result.is_err() && !is_preview && may_be_change(words) {
-        ui.session().changes().begin_attempt(None);
+        session.changes().begin_attempt(None);
     }
 
     let is_usage_error = matches!(result, Err(CliError::Usage { .. }));
@@ -51,9 +55,14 @@ pub(crate) fn run(ui: &mut Ui, words: &[String]) -> CliResult {
     }
 
     let end = if is_usage_error && guesses::is_foreign(words) {
-        conclude(ui, None, Err(CliError::usage("kt has another name for this command")))
+        conclude(
+            ui,
+            session,
+            None,
+            Err(CliError::usage("kt has another name for this command")),
+        )
     } else {
-        conclude(ui, target, result)
+        conclude(ui, session, target, result)
     };
 
     if let Some(line) = guess {
@@ -65,73 +74,80 @@ pub(crate) fn run(ui: &mut Ui, words: &[String]) -> CliResult {
 
 /// Whether a command line may have been meant to change something. A mistyped command may have been meant as anything.
 pub(super) fn may_be_change(words: &[String]) -> bool {
-    let target = match meaning(words) {
-        Ok(Meaning::Command(line)) => line.target,
+    let line = match meaning(words) {
+        Ok(Meaning::Command(line)) | Err(Refusal::Arguments(line, _)) => line,
         Ok(Meaning::Overview | Meaning::OverviewAsJson | Meaning::Version) => return false,
-        Err(Refusal::Arguments { command, .. }) => registry::target(command, None),
-        Err(_) => return true,
+        Err(Refusal::Command(_)) => return true,
     };
 
     // Every command that is journaled has a dry run. An undo is exclusive, and may be repeated after a failure.
-    let syntax = match target {
-        Target::Noun(_) => return true,
-        _ if target.effect() == Effect::Exclusive => return false,
-        Target::Command(command) => Syntax::of_clap(&parser::of(command)),
-        Target::Script(_) => Syntax::of(target.name()),
-    };
-    syntax.has_anywhere("dry-run")
+    let dry_run = tokens::find(&line.levels(), "--dry-run");
+    match line.target() {
+        Target::Noun(_) => true,
+        target if target.effect() == Effect::Exclusive => false,
+        _ => dry_run.is_some_and(|option| option.get() != Some(&OptionKind::Ignored)),
+    }
 }
 
 /// Like `run`, but leaves the error to the caller.
-pub fn run_silently(ui: &mut Ui, words: &[String]) -> End {
+pub fn run_silently(ui: &mut Ui, session: &Session, words: &[String]) -> End {
     if let Some(printed) = print_manual(ui, words) {
         return printed.into();
     }
 
     ui.typed_line = words.to_vec();
     match meaning(words) {
-        Ok(Meaning::Command(line)) => run_canonical(ui, *line),
+        Ok(Meaning::Command(line)) => run_line(ui, session, *line),
         Ok(Meaning::Overview) => overview::print(ui).into(),
         Ok(Meaning::OverviewAsJson) => overview::print_json(ui).into(),
         Ok(Meaning::Version) => print_version(ui).into(),
-        Err(refusal) => explain(ui, words, refusal),
+        Err(Refusal::Command(word)) => Err(hints::unknown_command(&word).into_error(ui)).into(),
+        Err(Refusal::Arguments(line, mistake)) => End {
+            target: Some(line.target()),
+            result: Err(hints::mistake(&line, words, &mistake).into_error(ui)),
+        },
     }
 }
 
-/// Turns a refusal into an error, and adds the hints about its unknown word.
-fn explain(ui: &Ui, words: &[String], refusal: Refusal) -> End {
-    let Refusal::Arguments { command, mistake } = refusal else {
-        if let Refusal::UnknownCommand(word) = &refusal {
-            ui.add_hints(related::command_hint(word));
-        }
-        return Err(CliError::usage(refusal.to_string())).into();
+/// What the words after `kt` ask for.
+#[derive(Debug)]
+pub enum Meaning {
+    Overview,
+    OverviewAsJson,
+    Version,
+    Command(Box<Line>),
+}
+
+/// Why the words after `kt` mean nothing.
+#[derive(Debug, thiserror::Error)]
+pub enum Refusal {
+    /// With the word that stands where the command should.
+    #[error("{}", hints::unknown_command(.0).message)]
+    Command(String),
+    #[error("{}\nTry 'kt {} --help'.", .1, .0.target().name())]
+    Arguments(Box<Line>, Mistake),
+}
+
+/// Arranges and checks the words after `kt`. It has no side effects.
+pub fn meaning(words: &[String]) -> Result<Meaning, Refusal> {
+    let arranged = arrange::command_first(words);
+    let Some((first, rest)) = arranged.split_first() else {
+        return Ok(Meaning::Overview);
     };
 
-    if let Mistake::NoVerb(_) = &mistake {
-        ui.add_hints(related::missing_verb_hints(command, words));
-    }
-    if let Mistake::UnknownVerb { word, .. } = &mistake {
-        let hints = related::verb_hints(command, word);
-        let as_name = guesses::with_verb_as_name(words).filter(|_| hints.is_empty());
-
-        ui.add_hints(hints);
-        ui.add_hints(as_name.map(|line| format!("If '{word}' is a name: {line}")));
+    match (first.as_str(), rest) {
+        ("--help" | "-h", _) | ("help", []) => return Ok(Meaning::Overview),
+        ("help", [json]) if json == "--json" => return Ok(Meaning::OverviewAsJson),
+        ("help", _) => return meaning(&[rest, &["--help".to_owned()]].concat()),
+        ("--version" | "-V" | "version", _) => return Ok(Meaning::Version),
+        _ => {}
     }
 
-    End {
-        target: Some(registry::target(command, None)),
-        result: Err(CliError::usage(mistake.to_string())),
+    let mut line = Box::new(Line::read(words).ok_or_else(|| Refusal::Command(first.clone()))?);
+    match checks::run(&mut line) {
+        Ok(()) => Ok(Meaning::Command(line)),
+        Err(mistake) => Err(Refusal::Arguments(line, mistake)),
     }
-}
-
-/// Gives [`compat::canonical`] the one fact about the file system that it needs.
-pub(super) fn meaning(words: &[String]) -> Result<Meaning, compat::Refusal> {
-    let after_json = words.windows(2).filter(|pair| pair[0] == "--json");
-    let files = after_json
-        .map(|pair| pair[1].clone())
-        .filter(|path| std::fs::metadata(path).is_ok_and(|found| !found.is_dir()));
-
-    compat::canonical(words, &Vec::from_iter(files))
 }
 
 /// The forms of `kt help` that name no command.
@@ -162,117 +178,94 @@ fn print_version(ui: &mut Ui) -> CliResult {
     )?)
 }
 
-fn run_canonical(ui: &mut Ui, line: Canonical) -> End {
-    if let Err(e) = apply_notes(ui, &line.notes) {
+fn run_line(ui: &mut Ui, session: &Session, mut line: Line) -> End {
+    let target = line.target();
+    if let Err(e) = apply_notes(ui, &line.notes).and_then(|()| take_options_of_frame(ui, &mut line)) {
         return End {
-            target: Some(line.target),
+            target: Some(target),
             result: Err(e),
         };
     }
-    ui.connection_options.clone_from(&line.connection);
 
-    let session = &ui.session();
-    session.set_only_plans(line.target.effect() == Effect::Plans);
-    if line.target.effect() != Effect::Plans {
+    session.set_only_plans(target.effect() == Effect::Plans);
+    if target.effect() != Effect::Plans {
         session.stop_trial_before_running();
     }
 
-    let target = Some(line.target);
-    let result = match line.target {
-        _ if line.asks_for_help && help::covers(&line) => help::print(ui, &line),
-        Target::Script(tool) => run_script(ui, tool, line),
-        Target::Command(command) if !line.asks_for_version => match parse(ui, session, command, &line) {
-            Err(e) => Err(e),
-            // The errors of these commands show the right form themselves.
-            Ok(matches) if command.is_standalone => return run_command(ui, session, command, &matches).into(),
-            Ok(matches) => run_command(ui, session, command, &matches),
-        },
+    let result = match target {
+        _ if line.asks_for_help() && help::covers(&line) => help::print(ui, &line),
+        Target::Script(tool) => script::run_under_kt(ui, session, tool, line),
+        Target::Command(command) if !line.asks_for_version() => {
+            parse(ui, session, command, &line).and_then(|matches| run_command(ui, session, command, &matches))
+        }
         // Without a verb, a noun can only have been asked for the version.
         Target::Command(_) | Target::Noun(_) => writeln!(ui.out(), "{KAFKA_VERSION}").map_err(CliError::from),
     };
-    End { target, result }
-}
-
-fn run_script(ui: &mut Ui, tool: &'static Tool, line: Canonical) -> CliResult {
-    print_readings(ui, &line.notes)?;
-    script::run(ui, tool, line.arguments)?;
-
-    let warnings = line.notes.warnings_after_success;
-    warnings.iter().try_for_each(|warning| ui.print_err(warning))
-}
-
-fn print_readings(ui: &mut Ui, notes: &Notes) -> CliResult {
-    notes.readings.iter().try_for_each(|reading| ui.print_err(reading))?;
-
-    for text in &notes.times {
-        if let Some(note) = time::note_of_zone(text) {
-            ui.print_err(&note)?;
-        }
+    End {
+        target: Some(target),
+        result,
     }
-    Ok(())
 }
 
 pub(super) fn apply_notes(ui: &mut Ui, notes: &Notes) -> CliResult {
     ui.removed_options.clone_from(&notes.removed_options);
 
-    for pair in &notes.properties {
-        ui.common.set(opts::PROPERTY, Some(pair.clone()));
-    }
-
-    for ids in &notes.accepted_harms {
-        ui.accept(ids)?;
-    }
-
-    if notes.logs_requests {
-        kt_client::request_log::show_with(|line| {
-            let now = chrono::Local::now().format("%H:%M:%S%.3f");
-            progress::tell(&format!("{now} {line}"));
-        });
-    }
-
     notes.warnings.iter().try_for_each(|warning| ui.print_err(warning))
 }
 
-fn parse(ui: &mut Ui, session: &Session, command: &Command, line: &Canonical) -> CliResult<ArgMatches> {
-    let arguments = &line.arguments[..];
-    ui.command_line = [&[command.name.to_owned()], arguments].concat();
+pub(super) fn print_readings(ui: &mut Ui, notes: &Notes) -> CliResult {
+    notes.readings.iter().try_for_each(|reading| ui.print_err(reading))
+}
 
-    let first_error = match parser::parse(parser::of(command), command.name, arguments) {
-        Ok(matches) => {
-            print_readings(ui, &line.notes)?;
-            return Ok(matches);
+/// Obeys the global options that no command reads itself, and takes them out of the line.
+pub fn take_options_of_frame(ui: &mut Ui, line: &mut Line) -> CliResult {
+    let chooses_cluster = |token: &&Token| token.long().is_some_and(opts::chooses_cluster);
+    let connection: Vec<_> = line.tokens.iter().filter(chooses_cluster).cloned().collect();
+    ui.connection_options = tokens::join(&connection);
+
+    line.replace_options(|line, option| {
+        match (option.long.as_deref(), &option.value) {
+            (Some(long), None) if long == JSON.name => {
+                let has_json = line.options().any(|other| {
+                    other.long.as_deref() == Some(OUTPUT.name) && other.value.as_deref() == Some(JSON.name)
+                });
+                let output = Token::option(OUTPUT.name, Some(JSON.name.to_owned()));
+                return Ok(Some(Vec::from_iter((!has_json).then_some(output))));
+            }
+            (Some(long), _) if long == LOG_REQUESTS.name => kt_client::request_log::show_with(|line| {
+                let now = chrono::Local::now().format("%H:%M:%S%.3f");
+                progress::tell(&format!("{now} {line}"));
+            }),
+            (Some(long), Some(ids)) if long == ACCEPT.name => ui.accept(ids)?,
+            (Some(long), None) if long == ACCEPT.name => {
+                return Err(CliError::usage(Mistake::MissingValue(long.to_owned()).to_string()));
+            }
+            _ => return Ok(None),
         }
+        Ok(Some(Vec::new()))
+    })
+}
+
+fn parse(ui: &mut Ui, session: &Session, command: &Command, line: &Line) -> CliResult<ArgMatches> {
+    let (node, arguments) = parser::input(command, line);
+    ui.command_line = [&[command.name.to_owned()], &arguments[..]].concat();
+
+    let error = match parser::parse(node.clone(), command.name, &arguments) {
+        Ok(matches) => return print_readings(ui, &line.notes).map(|()| matches),
         Err(e) => e,
     };
 
     if let Some(after_refusal) = command.after_refusal
         && !session.stops_before_running()
-        && let Ok(readable) = parser::parse(parser::of(command).ignore_errors(true), command.name, arguments)
+        && let Ok(readable) = parser::parse(node.ignore_errors(true), command.name, &arguments)
     {
         after_refusal(&readable)?;
     }
 
-    // The documented parser also knows the subcommands that `compat` translates, such as `backup create`.
-    let documented = tree::find(command.name).unwrap_or_else(|| parser::of(command));
-    let error = match parser::parse(documented.clone(), command.name, arguments) {
-        Err(e) if documented.has_subcommands() => e,
-        _ => first_error,
-    };
-
-    if let Some(option) = parser::unknown_option(&error, &documented) {
-        ui.add_hints(related::option_hints(command.name, &documented, &option));
-    }
-
-    // `kt groups` implies its verb, so the word may be meant as another.
-    let is_verb_implied = !ui.typed_line.iter().any(|word| word.ends_with(command.last_word()));
-    if is_verb_implied && let Some(word) = parser::unexpected_word(&error) {
-        ui.add_hints(related::verb_hints(command.noun(), &word));
-    }
-
-    let message = parser::explain(&error, &documented);
+    let explanation = hints::refused_by_clap(line, &ui.typed_line, &error);
     Err(match parser::missing_words(&error, command) {
-        Some(missing) => ui.incomplete(&message, &missing),
-        None => CliError::usage(message),
+        Some(missing) => ui.incomplete(&explanation.message, &missing),
+        None => explanation.into_error(ui),
     })
 }
 
@@ -284,10 +277,9 @@ fn run_command(ui: &mut Ui, session: &Session, command: &Command, matches: &ArgM
 }
 
 /// Prints the error of a failed command and flushes its output.
-pub(super) fn conclude(ui: &mut Ui, target: Option<Target>, end: CliResult) -> CliResult {
+pub(super) fn conclude(ui: &mut Ui, session: &Session, target: Option<Target>, end: CliResult) -> CliResult {
     shutdown::end_if_dropped(ui);
 
-    let session = &ui.session();
     let mut end = report_gaps(ui, session, end);
     for warning in session.changes().take_warnings() {
         end = end.and(ui.print_err(&format!("warning: {warning}")));

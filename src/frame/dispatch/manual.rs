@@ -42,7 +42,7 @@ pub fn name_below(parent: &str, command: &Command) -> String {
 
 /// Writes a page for `kt` and for each command.
 pub(super) fn write_pages(dir: &Path) -> io::Result<()> {
-    let mut all = tree::sorted(tree::with_released_options(Deprecated::Shown));
+    let mut all = tree::sorted(tree::flattened(Deprecated::Shown));
     all.build();
     write_page(&all, "", dir)
 }

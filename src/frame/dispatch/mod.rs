@@ -1,28 +1,33 @@
-//! Which command a command line means, and what derives from the registry of commands: help, completions and man pages.
+//! Which command a command line means, and what derives from the commands: help, completions and man pages.
 //!
-//! For `kt --context prod topic --del --topic a,b`, `multicall` finds no script's name in argv\[0\].
-//! `compat::canonical` then finds the noun `topics` and the verb `delete`, and `parser` builds the clap parser of that
-//! one command. Abbreviations are resolved in `compat/released.txt`, which is frozen, so a new option cannot change an
-//! old command line.
+//! For `kt --context prod topic --topic a --delete`, `multicall` finds no script's name in argv\[0\]. `arrange` builds
+//! the node `topics` of the clap `tree`, and finds its verb. `checks` refuses words that would be misread, and clap parses
+//! the rest. Only after an error do the `hints` run.
 //!
-//! The rarer scripts have no clap parser. Under `kt` they keep their own, behind the checks of `compat::scripts`.
+//! The rarer scripts have a node, too, but `script` hands their arranged words to Kafka's parser.
 
+mod aliases;
+pub mod arrange;
 pub mod batch;
-pub mod compat;
+pub mod checks;
 pub mod completions;
 pub mod generate;
 pub mod help;
+pub mod hints;
 pub mod line;
 pub mod manual;
 mod markdown;
+pub mod mistake;
 pub mod multicall;
 pub mod overview;
 pub mod parser;
 pub mod reference;
 pub mod registry;
-mod related;
+pub mod removed;
 pub mod run_class;
 pub mod script;
+mod script_node;
 pub mod search;
+pub mod tokens;
 pub mod tree;
 mod trial;

@@ -4,11 +4,11 @@ use std::env::consts::EXE_SUFFIX;
 use std::ffi::OsString;
 use std::path::Path;
 
-use super::compat::removed;
 use super::registry::{self, Target};
-use super::{completions, line, reference, script};
+use super::{completions, line, reference, removed, script};
 use crate::args::argv::{self, SCRIPT_OPTION};
 use crate::args::tool::Tool;
+use crate::cluster::Session;
 use crate::dispatch::run_class;
 use crate::parts::{self, Part};
 use crate::process::ending;
@@ -80,17 +80,21 @@ fn run_as_script(tool: &'static Tool, arguments: &[String]) -> CliResult {
     voice::show_notices(Invocation::Script);
 
     let mut ui = Ui::stdio(Invocation::Script);
+    let session = &Session::default();
     let (tool, arguments) = run_class::resolve(tool, arguments.to_vec());
 
     let (end, mistake) = match removed::update(tool, &arguments) {
         Ok(updated) => {
             let noted = line::apply_notes(&mut ui, &updated.notes);
-            (noted.and_then(|()| script::run(&mut ui, tool, updated.arguments)), None)
+            (
+                noted.and_then(|()| script::run(&mut ui, session, tool, updated.arguments)),
+                None,
+            )
         }
         // Kafka's parser refuses the option in Kafka's words.
-        Err(mistake) => (script::run(&mut ui, tool, arguments), Some(mistake)),
+        Err(mistake) => (script::run(&mut ui, session, tool, arguments), Some(mistake)),
     };
-    let end = line::conclude(&mut ui, Some(Target::Script(tool)), end);
+    let end = line::conclude(&mut ui, session, Some(Target::Script(tool)), end);
 
     if let Some(mistake) = mistake
         && end.is_err()
@@ -106,15 +110,17 @@ fn run_as_kt(arguments: &[String]) -> CliResult {
     voice::show_notices(Invocation::Kt);
 
     let mut ui = Ui::stdio(Invocation::Kt);
-    let end = line::run(&mut ui, arguments);
+    let session = &Session::default();
+    let end = line::run(&mut ui, session, arguments);
 
-    ui.session().changes().close();
+    session.changes().close();
     end
 }
 
 /// For a caller that is already in a runtime, and prints the error itself.
 pub fn run_on_own_thread(ui: &mut Ui, words: &[String]) -> CliResult {
-    let end = std::thread::scope(|scope| scope.spawn(|| line::run_silently(ui, words).result).join());
+    let session = &Session::default();
+    let end = std::thread::scope(|scope| scope.spawn(|| line::run_silently(ui, session, words).result).join());
 
     end.unwrap_or_else(|panic| std::panic::resume_unwind(panic))
 }

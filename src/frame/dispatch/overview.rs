@@ -3,10 +3,8 @@
 use clap::{Arg, Command};
 use serde_json::{Value, json};
 
-use super::compat::released;
-use super::compat::syntax::{KnownOption, Takes};
 use super::registry::{self, Target};
-use super::{parser, tree};
+use super::tree::{self, Deprecated};
 use crate::args::opts::{Arity, Opt, with_common};
 use crate::args::tool::{Purpose, Tool};
 use crate::{CliError, CliResult, Ui, parts};
@@ -87,7 +85,7 @@ fn rank(name: &str) -> usize {
 
 /// Prints all commands and their options as JSON.
 pub fn print_json(ui: &mut Ui) -> CliResult {
-    let root = tree::all();
+    let root = tree::flattened(Deprecated::Shown);
     let commands: Vec<_> = registry::listed()
         .into_iter()
         .filter_map(|target| target_json(&root, target))
@@ -105,74 +103,26 @@ fn target_json(root: &Command, target: Target) -> Option<Value> {
         .split(' ')
         .try_fold(root, |command, word| command.find_subcommand(word))?;
 
-    let mut entry = match target {
-        Target::Script(tool) => tool_json(tool),
-        Target::Noun(_) => command_json(node, name),
-        Target::Command(command) if released::has_entry(name) => command_json(node, command.name),
-        Target::Command(command) => command_json(&parser::of(command), name),
-    };
-    entry["name"] = json!(name);
-
-    if !matches!(target, Target::Script(_)) {
-        add_released_table(&mut entry, node, name);
+    if let Target::Script(tool) = target {
+        return Some(tool_json(tool));
     }
-    Some(entry)
-}
 
-/// A command that once had a table of options keeps the fields of a script, with the options of all its verbs.
-fn add_released_table(entry: &mut Value, node: &Command, name: &str) {
-    let Some(syntax) = released::syntax(name) else {
-        return;
-    };
     let script = registry::script(name);
-
-    let mut options: Vec<_> = syntax
-        .options
-        .iter()
-        .map(|option| released_option_json(option, node, script))
+    let verbs = registry::noun(name).into_iter().flat_map(|noun| noun.verbs);
+    let actions: Vec<_> = verbs
+        .filter(|verb| verb.has_long_flag)
+        .map(|verb| verb.last_word())
         .collect();
-    for arg in arguments_with_verbs(node).filter(|arg| !arg.is_hide_set()) {
-        if let Some(long) = arg.get_long()
-            && options.iter().all(|known| known["name"] != long)
-        {
-            options.push(argument_json(arg));
-        }
-    }
 
-    entry["options"] = json!(options);
-    entry["actions"] = json!(syntax.actions);
+    let mut entry = command_json(node, name, script);
+    entry["name"] = json!(name);
+    entry["actions"] = json!(actions);
     entry["script"] = json!(script.map(|tool| format!("{}.sh", tool.script)));
     entry["aliases"] = match script {
         Some(tool) => json!(tool.names[1..]),
         None => json!(Vec::from_iter(node.get_visible_aliases())),
     };
-}
-
-fn arguments_with_verbs(node: &Command) -> impl Iterator<Item = &Arg> {
-    node.get_arguments()
-        .chain(node.get_subcommands().flat_map(Command::get_arguments))
-}
-
-fn released_option_json(option: &KnownOption, node: &Command, script: Option<&Tool>) -> Value {
-    let mut of_script = script.into_iter().flat_map(|tool| tool.opts);
-    let of_script = of_script.find(|known| known.name == option.long);
-    let declared = arguments_with_verbs(node).find(|arg| arg.get_long() == Some(&option.long));
-
-    let mut entry = match (of_script, declared) {
-        (Some(known), _) => option_json(known),
-        (None, Some(arg)) => argument_json(arg),
-        (None, None) => json!({
-            "name": option.long,
-            "value": (option.takes != Takes::Nothing).then_some("VALUE"),
-            "value_optional": false,
-            "default": null,
-            "deprecated": false,
-            "only_kt": true,
-            "help": node.find_subcommand(&option.long).and_then(Command::get_about).map(ToString::to_string).unwrap_or_default(),
-        }),
-    };
-    entry["short"] = json!(option.short);
-    entry
+    Some(entry)
 }
 
 fn tool_json(tool: &Tool) -> Value {
@@ -213,7 +163,14 @@ fn option_json(o: &Opt) -> Value {
     })
 }
 
-fn argument_json(arg: &Arg) -> Value {
+/// An option that the command shares with Kafka's script is described as in the script.
+fn argument_json(arg: &Arg, script: Option<&Tool>) -> Value {
+    let mut of_script = script.into_iter().flat_map(|tool| tool.opts);
+    if let Some(option) = of_script.find(|option| arg.get_long() == Some(option.name)) {
+        let short = arg.get_short();
+        return option_json(&Opt { short, ..*option });
+    }
+
     let takes_value = arg.get_action().takes_values();
     let value_name = arg.get_value_names().and_then(|names| names.first());
     let default = arg.get_default_values().first().filter(|_| takes_value);
@@ -231,15 +188,15 @@ fn argument_json(arg: &Arg) -> Value {
     })
 }
 
-fn command_json(command: &Command, name: &str) -> Value {
+fn command_json(command: &Command, name: &str, script: Option<&Tool>) -> Value {
     let arguments = command.get_arguments().filter(|arg| !arg.is_hide_set());
     let commands = command.get_subcommands().filter(|below| !below.is_hide_set());
-    let commands = commands.map(|below| command_json(below, &format!("{name} {}", below.get_name())));
+    let commands = commands.map(|below| command_json(below, &format!("{name} {}", below.get_name()), None));
 
     json!({
         "name": command.get_name(),
         "summary": command.get_about().map(ToString::to_string),
-        "options": arguments.map(argument_json).collect::<Vec<_>>(),
+        "options": arguments.map(|arg| argument_json(arg, script)).collect::<Vec<_>>(),
         "commands": commands.collect::<Vec<_>>(),
         "examples": examples_json(name),
     })

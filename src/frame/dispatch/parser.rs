@@ -1,31 +1,26 @@
-//! Parses a command's arguments with clap, and words its errors. Only the chosen command's parser is built.
+//! Runs clap on the arguments of a command, and words its errors.
 
 use std::error::Error as _;
 
+use clap::ArgMatches;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
-use clap::{Arg, ArgMatches};
 
+use super::arrange::Line;
+use crate::args::argv;
 use crate::args::values::InvalidValue;
-use crate::args::{argv, opts, spelling};
 use crate::definition::Command;
 
-/// The clap command with its options.
-pub fn of(command: &Command) -> clap::Command {
-    let has_paragraphs = command.about.contains('\n');
+/// The command's node, and the words that it gets.
+pub fn input(command: &Command, line: &Line) -> (clap::Command, Vec<String>) {
+    if command.name == line.name {
+        return (line.node.clone(), [&line.path()[1..], &line.arguments()].concat());
+    }
 
-    (command.add_options)(clap::Command::new(command.last_word()))
-        .about(command.summary())
-        .long_about(has_paragraphs.then_some(command.about))
-        .visible_aliases(command.aliases.iter().copied())
-        .hide(command.is_hidden)
-        .disable_help_subcommand(true)
-}
+    let is_kafka_form = line.verb.as_ref().is_some_and(|verb| verb.as_option.is_some());
+    let flags = command.flags_of_kafka_form.iter().filter(|_| is_kafka_form);
+    let arguments = flags.map(|flag| (*flag).to_owned()).chain(line.arguments());
 
-/// Finds an option by its long name or by an alias.
-pub fn find_option<'a>(command: &'a clap::Command, long: &str) -> Option<&'a Arg> {
-    command
-        .get_arguments()
-        .find(|arg| arg.get_long() == Some(long) || arg.get_all_aliases().is_some_and(|all| all.contains(&long)))
+    (line.levels()[0].clone(), arguments.collect())
 }
 
 /// Also hides the secrets among the arguments from the list of processes.
@@ -38,7 +33,7 @@ pub fn parse(parser: clap::Command, name: &str, arguments: &[String]) -> Result<
 }
 
 /// What is wrong, in the words that the scripts' parsers use under `kt`.
-pub(super) fn explain(error: &clap::Error, parser: &clap::Command) -> String {
+pub(super) fn explain(error: &clap::Error) -> String {
     let argument = context(error, ContextKind::InvalidArg).unwrap_or_default();
     let name = short_name(&argument);
     let value = context(error, ContextKind::InvalidValue);
@@ -52,15 +47,8 @@ pub(super) fn explain(error: &clap::Error, parser: &clap::Command) -> String {
     }
 
     match error.kind() {
-        ErrorKind::UnknownArgument if argument.starts_with('-') => {
-            let hint = corrected_option(parser, &argument).map(|near| format!("; did you mean --{near}?"));
-            format!("there is no option {argument}{}", hint.unwrap_or_default())
-        }
         ErrorKind::UnknownArgument => format!("unexpected argument '{argument}'"),
         ErrorKind::InvalidValue if value.as_deref() == Some("") => format!("{name} needs a value"),
-        ErrorKind::TooManyValues if !argument.contains('<') => {
-            format!("{name} takes no value; to turn it off, omit it")
-        }
         ErrorKind::ArgumentConflict => match &strings(error, ContextKind::PriorArg)[..] {
             [other, ..] if *other == argument => format!("{name} can be given only once"),
             [other, ..] => format!("{name} cannot be used with {}", short_name(other)),
@@ -74,37 +62,8 @@ pub(super) fn explain(error: &clap::Error, parser: &clap::Command) -> String {
                 .collect::<Vec<_>>()
                 .join("\n")
         }
-        ErrorKind::InvalidSubcommand
-        | ErrorKind::MissingSubcommand
-        | ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand
-            if parser.has_subcommands() =>
-        {
-            let verbs: Vec<_> = parser.get_subcommands().map(clap::Command::get_name).collect();
-
-            match context(error, ContextKind::InvalidSubcommand) {
-                Some(word) if error.kind() == ErrorKind::InvalidSubcommand => {
-                    format!("there is no action '{word}'; {}", opts::choose(&verbs))
-                }
-                _ => opts::choose(&verbs),
-            }
-        }
         _ => without_usage(error),
     }
-}
-
-fn corrected_option<'a>(parser: &'a clap::Command, typed: &str) -> Option<&'a str> {
-    let of_verbs = parser.get_subcommands().flat_map(clap::Command::get_arguments);
-    let visible = parser.get_arguments().chain(of_verbs).filter(|arg| !arg.is_hide_set());
-
-    spelling::corrected_option(typed.strip_prefix("--")?, visible.filter_map(Arg::get_long))
-}
-
-/// The option that the parser does not know, unless it is only a typo.
-pub(super) fn unknown_option(error: &clap::Error, parser: &clap::Command) -> Option<String> {
-    let argument = context(error, ContextKind::InvalidArg)?;
-    let is_unknown = error.kind() == ErrorKind::UnknownArgument && argument.starts_with('-');
-
-    (is_unknown && corrected_option(parser, &argument).is_none()).then_some(argument)
 }
 
 /// A word that the parser has no place for.

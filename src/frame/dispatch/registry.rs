@@ -1,6 +1,6 @@
 //! The commands and scripts of all [`parts`], and how a name leads to one of them.
 
-use super::parser;
+use super::aliases;
 use crate::args::tool::{Grammar, Purpose, Tool};
 use crate::definition::{Command, Effect, Example, Noun};
 use crate::parts;
@@ -55,15 +55,6 @@ impl Target {
     pub fn has_own_parser(self) -> bool {
         matches!(self, Self::Script(tool) if !matches!(tool.grammar, Grammar::JoptSimple | Grammar::JoptSimpleWithPrefix(_)))
     }
-
-    /// Whether it is a clap command with an option that is spelled like this, dashes included.
-    pub fn has_option(self, spelling: &str) -> bool {
-        let (Self::Command(command), Some(long)) = (self, spelling.strip_prefix("--")) else {
-            return false;
-        };
-
-        parser::find_option(&parser::of(command), long).is_some()
-    }
 }
 
 fn effect_of_script(tool: &Tool) -> Effect {
@@ -76,7 +67,7 @@ fn effect_of_script(tool: &Tool) -> Effect {
     }
 }
 
-pub(crate) fn nouns() -> impl Iterator<Item = &'static Noun> {
+pub fn nouns() -> impl Iterator<Item = &'static Noun> {
     parts::composition().nouns.iter().copied()
 }
 
@@ -138,14 +129,6 @@ pub fn passes_arguments_on(name: &str) -> bool {
     !is_listed && script(name).is_some()
 }
 
-/// The last words of the commands and scripts whose names begin with a noun.
-pub(crate) fn verbs_of(noun: &str) -> impl Iterator<Item = &'static str> {
-    let scripts = listed_scripts().map(|tool| tool.names[0]);
-    let names = commands().map(|command| command.name).chain(scripts);
-
-    names.filter_map(move |name| name.strip_prefix(noun)?.strip_prefix(' '))
-}
-
 pub fn target(name: &'static str, verb: Option<&str>) -> Target {
     let with_verb = verb.and_then(|verb| command(&format!("{name} {verb}")));
     if let Some(command) = with_verb.or_else(|| command(name)) {
@@ -169,8 +152,24 @@ fn is_replaced(tool: &Tool) -> bool {
     verbs.all(|verb| noun.verbs.iter().any(|command| command.last_word() == verb))
 }
 
-/// The name of what is called `typed`: by that name, by an alias, or by the file name of its script.
+/// The name of what is called `typed`: by that name, by its singular, by an alias, or by the file name of its script.
 pub fn canonical_name(typed: &str) -> Option<&'static str> {
+    exact_name(typed).or_else(|| exact_name(&format!("{typed}s")))
+}
+
+/// Like [`canonical_name`]. Before one of its verbs, the singular of a noun wins over a command: `kt broker list`.
+pub(super) fn name_before(typed: &str, next: Option<&String>) -> Option<&'static str> {
+    let is_verb = |verb: &&Command| {
+        next.is_some_and(|next| next == verb.last_word() || aliases::verbs(next).contains(&verb.last_word()))
+    };
+
+    match noun(&format!("{typed}s")) {
+        Some(plural) if plural.verbs.iter().any(is_verb) => Some(plural.name),
+        _ => canonical_name(typed),
+    }
+}
+
+fn exact_name(typed: &str) -> Option<&'static str> {
     let is_called = |name: &str, aliases: &[&str]| name == typed || aliases.contains(&typed);
 
     if let Some(noun) = nouns().find(|noun| is_called(noun.name, noun.aliases)) {
@@ -179,9 +178,6 @@ pub fn canonical_name(typed: &str) -> Option<&'static str> {
     if let Some(command) = commands_without_verbs().find(|command| is_called(command.name, command.aliases)) {
         return Some(command.name);
     }
-    if let Some(verb) = command(typed) {
-        return Some(verb.name);
-    }
 
     let file_name = typed.trim_end_matches(".sh");
     let mut scripts = all_scripts();
@@ -189,7 +185,7 @@ pub fn canonical_name(typed: &str) -> Option<&'static str> {
     Some(script.names[0])
 }
 
-/// What `kt help --all` lists: nouns, commands and scripts, and the verbs that were released as commands.
+/// What `kt help --all` lists: nouns, commands and scripts, and the verbs that are listed alone.
 pub fn listed() -> Vec<Target> {
     let nouns = nouns().map(|noun| target(noun.name, None));
     let commands = commands().filter(|command| !command.is_hidden && listed_name(command) == command.name);
@@ -203,8 +199,7 @@ pub fn listed() -> Vec<Target> {
 
 /// The name under which `kt help --json` and `docs/output.md` describe a command.
 pub fn listed_name(command: &Command) -> &'static str {
-    let stands_alone =
-        command.is_standalone || noun(command.noun()).is_none() || super::compat::released::has_entry(command.name);
+    let stands_alone = command.is_listed_alone || noun(command.noun()).is_none();
 
     if stands_alone { command.name } else { command.noun() }
 }

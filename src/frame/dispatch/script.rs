@@ -1,14 +1,124 @@
 //! Runs a script with Kafka's parser: under its own name, or under `kt` if no clap command replaces it.
 
-use crate::args::opts::{self, Arity, Opt, OptError, Parsed};
-use crate::args::spelling::corrected;
+use super::mistake::Mistake;
+use super::tokens::Token;
+use super::{arrange, hints, line};
+use crate::args::kind::OptionKind;
+use crate::args::opts::{self, Opt, OptError, PROPERTY, Parsed};
 use crate::args::tool::{Grammar, KAFKA_VERSION, Line, Tool};
 use crate::args::{common, help};
+use crate::cluster::Session;
 use crate::process::{runtime, shutdown};
 use crate::ui::Format;
 use crate::{CliError, CliResult, Invocation, Ui};
 
-pub(super) fn run(ui: &mut Ui, tool: &'static Tool, words: Vec<String>) -> CliResult {
+/// The options in which an empty value would select nothing, or everything.
+const NAMES: [&str; 6] = [
+    "application-id",
+    "context",
+    "group",
+    "topic",
+    "topic-list",
+    "transactional-id",
+];
+
+/// These name a part of what `delete` deletes. If it ignored them, it would delete more than its user means.
+const NARROWING: [&str; 6] = [
+    "delete-internal-topic",
+    "input-topic",
+    "interval",
+    "match",
+    "metrics",
+    "topic",
+];
+
+pub(super) fn run_under_kt(ui: &mut Ui, session: &Session, tool: &'static Tool, mut line: arrange::Line) -> CliResult {
+    // Kafka's parser might take it for an abbreviation.
+    if let Some(unknown) = line.options().find(|option| option.long.is_none())
+        && super::help::covers(&line)
+    {
+        return Err(hints::unknown_option(&line, unknown).into_error(ui));
+    }
+
+    let ignored = check_options(tool, &line).map_err(|mistake| CliError::usage(mistake.to_string()))?;
+    let words = words_for_kafka(ui, tool, &mut line);
+    line::print_readings(ui, &line.notes)?;
+    run(ui, session, tool, words)?;
+
+    // The script's own checks may have refused them.
+    for long in ignored {
+        ui.print_err(&format!(
+            "warning: --{long} has no effect on 'kt {}'",
+            line.path().join(" ")
+        ))?;
+    }
+    Ok(())
+}
+
+/// Kafka's parsers take any option with any action. Returns those that this action ignores.
+fn check_options(tool: &Tool, line: &arrange::Line) -> Result<Vec<String>, Mistake> {
+    let verb = line.verb.as_ref().map(|verb| verb.name.as_str());
+    let mut ignored = Vec::new();
+
+    for option in line.options() {
+        let long = option.long.as_deref().unwrap_or_default();
+        if NAMES.contains(&long) && option.value.as_ref().is_some_and(|value| value.trim().is_empty()) {
+            return Err(Mistake::EmptyName(long.to_owned()));
+        }
+
+        let scope = tool.scopes.iter().find(|(options, _)| options.contains(&long));
+        match (scope, verb) {
+            (Some((_, verbs)), Some(verb)) if verbs.contains(&verb) => {}
+            (Some((_, verbs)), Some(verb @ "delete")) if NARROWING.contains(&long) => {
+                return Err(Mistake::OptionOfOtherVerb {
+                    option: format!("--{long}"),
+                    verb: verb.to_owned(),
+                    belongs_to: verbs.iter().map(|verb| (*verb).to_owned()).collect(),
+                });
+            }
+            (Some(_), Some(_)) => ignored.push(long.to_owned()),
+            (None, _) | (_, None) => {}
+        }
+    }
+    Ok(ignored)
+}
+
+/// Spells the line as Kafka's parser expects it, which takes no words without dashes, and may lack `-X`.
+pub fn words_for_kafka(ui: &mut Ui, tool: &Tool, line: &mut arrange::Line) -> Vec<String> {
+    let has_own_parser = matches!(tool.grammar, Grammar::Own);
+    let lacks_property = has_own_parser || !tool.opts.contains(PROPERTY);
+    let subject = line.subject();
+
+    for token in std::mem::take(&mut line.tokens) {
+        let token = match (token, &subject) {
+            // `@FILE` stands for more arguments.
+            (Token::Word(word), Some(subject)) if !word.starts_with('@') => Token::option(subject, Some(word)),
+            (token, _) => token,
+        };
+        let Some(option) = token.as_option() else {
+            line.tokens.push(token);
+            continue;
+        };
+
+        let kind = line.kind(option);
+        let earlier = line.tokens.iter_mut().find(|earlier| earlier.long() == token.long());
+        match (kind, earlier, &option.value) {
+            (_, _, Some(pair)) if lacks_property && token.long() == Some(PROPERTY.name) => {
+                ui.common.set(PROPERTY, Some(pair.clone()));
+            }
+            (Some(OptionKind::List(separator)), Some(Token::Option(earlier)), Some(value)) => {
+                earlier.value.get_or_insert_default().extend([separator, value]);
+            }
+            _ => line.tokens.push(token),
+        }
+    }
+
+    let dashes = if has_own_parser { "" } else { "--" };
+    let verb = line.verb.iter().map(|verb| format!("{dashes}{}", verb.name));
+    verb.chain(line.arguments()).collect()
+}
+
+pub(super) fn run(ui: &mut Ui, session: &Session, tool: &'static Tool, words: Vec<String>) -> CliResult {
     kt_java::output::Output::check_variable().map_err(CliError::failed)?;
     let mut words = match tool.grammar {
         Grammar::JoptSimpleRewritten(rewrite) => rewrite(ui, words)?,
@@ -17,7 +127,7 @@ pub(super) fn run(ui: &mut Ui, tool: &'static Tool, words: Vec<String>) -> CliRe
     let options = match tool.grammar {
         Grammar::Own => {
             if ui.dialect().has_extensions() {
-                let taken = common::take(&mut words).map_err(|e| CliError::usage(plain_error(tool, &e)))?;
+                let taken = common::take(&mut words).map_err(|e| CliError::usage(plain_error(&e)))?;
                 common::add(&mut ui.common, &taken);
             }
             Parsed::default()
@@ -29,7 +139,7 @@ pub(super) fn run(ui: &mut Ui, tool: &'static Tool, words: Vec<String>) -> CliRe
                     Grammar::JoptSimpleWithPrefix(prefix) => format!("{prefix}{e}"),
                     _ => e.to_string(),
                 },
-                plain: Some(plain_error(tool, &e)),
+                plain: Some(plain_error(&e)),
                 help: tool.help_after_error,
             })?;
             if words.is_empty() && !ui.dialect().has_extensions() {
@@ -50,7 +160,9 @@ pub(super) fn run(ui: &mut Ui, tool: &'static Tool, words: Vec<String>) -> CliRe
                 return Ok(());
             }
             if ui.dialect().has_extensions() {
-                apply_positional(tool, &mut p)?;
+                if let Some(word) = p.positional.first().filter(|_| !tool.reads_words) {
+                    return Err(CliError::usage(format!("unexpected argument '{word}'")));
+                }
                 common::add(&mut ui.common, &p);
             } else {
                 // Kafka's scripts ignore words without dashes.
@@ -75,7 +187,6 @@ pub(super) fn run(ui: &mut Ui, tool: &'static Tool, words: Vec<String>) -> CliRe
             .find(|name| words.iter().any(|word| word == name))
     });
 
-    let session = ui.session();
     if session.stops_before_running() {
         return Ok(());
     }
@@ -83,7 +194,11 @@ pub(super) fn run(ui: &mut Ui, tool: &'static Tool, words: Vec<String>) -> CliRe
     session
         .changes()
         .name_command([tool.names[0]].into_iter().chain(verb).collect::<Vec<_>>().join(" "));
-    runtime::block_on(shutdown::interruptible((tool.run)(ui, Line { tool, words, options })))?
+    runtime::block_on(shutdown::interruptible((tool.run)(
+        ui,
+        session,
+        Line { tool, words, options },
+    )))?
 }
 
 /// With `--jq`, a tool prints JSON as if `-o` had asked for it: a line for each record, or else one array.
@@ -113,56 +228,9 @@ fn apply_jq(ui: &mut Ui, tool: &Tool, options: &Parsed, words: &mut Vec<String>)
     ui.set_jq(&expression, format)
 }
 
-/// Reads the words without dashes: an action (`kt topics list`) and what it applies to (`kt topics describe orders`).
-/// Kafka's scripts ignore them.
-pub fn apply_positional(tool: &Tool, p: &mut Parsed) -> CliResult {
-    if tool.reads_words {
-        return Ok(());
-    }
-    let mut words = std::mem::take(&mut p.positional).into_iter().peekable();
-    if !tool.verbs.iter().any(|verb| p.has(verb))
-        && let Some(verb) = words.peek().and_then(|word| verb_of(tool, word))
-    {
-        words.next();
-        let value = match verb.arity {
-            Arity::Required => {
-                let missing = || CliError::usage(plain_error(tool, &OptError::MissingArgument(verb.name)));
-                Some(words.next().ok_or_else(missing)?)
-            }
-            Arity::Flag | Arity::Optional => None,
-        };
-        p.set(verb, value);
-    }
-    for word in words {
-        match tool.subject {
-            Some(subject) => p.set(subject, Some(word)),
-            None => return Err(CliError::usage(format!("unexpected argument '{word}'"))),
-        }
-    }
-    match tool.verbs {
-        [only] if !p.has(only) => p.set(only, None),
-        [_, _, ..] if tool.verbs.iter().filter(|verb| p.has(verb)).count() != 1 => {
-            return Err(CliError::usage(opts::choose_one(tool.verbs)));
-        }
-        _ => {}
-    }
-    Ok(())
-}
-
-fn verb_of(tool: &Tool, word: &str) -> Option<&'static Opt> {
-    tool.verbs.iter().copied().find(|verb| verb.name == word)
-}
-
-/// A parse error in plain words, with the option that was probably meant.
-pub fn plain_error(tool: &Tool, e: &OptError) -> String {
+/// A parse error in plain words.
+fn plain_error(e: &OptError) -> String {
     match e {
-        OptError::Unrecognized(name) if name.chars().count() == 1 => format!("there is no option -{name}"),
-        OptError::Unrecognized(name) => {
-            let names = tool.opts.iter().chain(opts::COMMON).map(|o| o.name);
-            let hint = corrected(name, names).map(|near| format!("; did you mean --{near}?"));
-            format!("there is no option --{name}{}", hint.unwrap_or_default())
-        }
-        OptError::Ambiguous(name, all) => format!("--{name} could be --{}", all.join(" or --")),
         OptError::MissingArgument(name) => format!("--{name} needs a value"),
         OptError::Multiple(name) => format!("--{name} can be given only once"),
         other => other.to_string(),

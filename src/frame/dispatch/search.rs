@@ -2,9 +2,9 @@
 
 use std::sync::OnceLock;
 
-use super::compat::{self, Meaning, vocabulary};
+use super::line::{Meaning, meaning};
 use super::markdown::{self, Block};
-use super::registry::Target;
+use super::tokens::{self, Token};
 use super::tree;
 use crate::{CliError, CliResult, Ui};
 
@@ -96,22 +96,14 @@ pub(super) fn is_query(words: &[String]) -> bool {
         return words.len() == 1
             && option.starts_with("--")
             && !OPTIONS_OF_HELP.contains(&option.as_str())
-            && !vocabulary::is_global(option);
+            && tokens::find(&[&tree::global_options()], option).is_none();
     }
 
     let asking = [words, &["--help".to_owned()]].concat();
-    let line = match compat::canonical(&asking, &[]) {
-        Ok(Meaning::Command(line)) => line,
-        Ok(_) => return false,
-        Err(_) => return true,
-    };
-
-    let Some(first) = line.arguments.first().filter(|first| *first != "--help") else {
-        return false;
-    };
-    match line.target {
-        Target::Script(tool) if tool.verbs.iter().any(|verb| verb.name == first) => false,
-        target => line.arguments.len() > 2 || tree::find(&format!("{} {first}", target.name())).is_none(),
+    match meaning(&asking) {
+        Ok(Meaning::Command(line)) => line.tokens.iter().any(|token| matches!(token, Token::Word(_))),
+        Ok(_) => false,
+        Err(_) => true,
     }
 }
 

@@ -1,58 +1,41 @@
-//! All commands as one clap tree, for help, completions and man pages. No command line is run through it.
+//! All commands as one clap tree. It parses command lines, and help, completions and man pages derive from it.
+//!
+//! At run time, only the node of the first word is built.
 
-use clap::{Arg, ArgAction, Command};
+use clap::{Arg, ArgAction, Args as _, Command};
 
-use super::compat::released;
-use super::compat::syntax::{KnownOption, Takes};
 use super::registry::{self, Target};
-use super::{compat, completions, overview, parser};
-use crate::Invocation;
-use crate::args::help::{description, plain_value_name};
-use crate::args::opts::{
-    ACCEPT, Arity, BOOTSTRAP_SERVER, COMMAND_CONFIG, COMMON, HELP, Opt, PROPERTY, YES, with_common,
-};
-use crate::args::tool::Tool;
+use super::{aliases, completions, overview, script_node, tokens};
+use crate::args::kind::{LastWins, OptionKind};
+use crate::args::opts::{self, ACCEPT, BOOTSTRAP_SERVER, COMMAND_CONFIG, COMMON, HELP, Opt, PROPERTY, VERSION, YES};
+use crate::args::tool::{Grammar, Tool};
+use crate::cluster::ServerArgs;
+use crate::ui::OutputArgs;
 use crate::{definition, parts};
 
+pub(super) use super::script_node::under_own_name as of_script;
+
 pub(super) const HEADING: &str = "Global options";
-const LETTERS: [(&str, char); 6] = [
-    ("bootstrap-server", 'b'),
-    ("command-property", 'X'),
-    ("yes", 'y'),
-    ("help", 'h'),
-    ("topic", 't'),
-    ("group", 'g'),
-];
+
+pub(super) const JSON: &Opt = &Opt::flag("json").help("The same as -o json.");
+pub(super) const LOG_REQUESTS: &Opt =
+    &Opt::flag("log-requests").help("Log connections and requests to stderr, without their contents.");
 
 pub fn all() -> Command {
-    tree_of(&|_| true)
-}
+    let nouns = registry::nouns().map(|noun| noun.name);
+    let commands = registry::commands_without_verbs().map(|command| command.name);
+    let scripts = registry::rarer_scripts().map(|tool| tool.names[0]);
+    let names: indexmap::IndexSet<_> = nouns.chain(scripts).chain(commands).collect();
 
-/// The tree with only those commands whose first word is wanted.
-fn tree_of(is_wanted: &dyn Fn(&str) -> bool) -> Command {
     let mut root = Command::new("kt")
         .version(env!("CARGO_PKG_VERSION"))
         .about("Apache Kafka's command-line tools in one binary, with an embedded Kafka broker")
         .subcommand_required(true)
         .disable_help_subcommand(true);
-
-    for noun in registry::nouns().filter(|noun| is_wanted(noun.name)) {
-        // The other verbs of such a noun are those of its script.
-        if let Target::Noun(_) = registry::target(noun.name, None) {
-            let aliases = noun.aliases.iter().copied();
-            root = root.subcommand(Command::new(noun.name).about(noun.about).visible_aliases(aliases));
-        }
+    for name in names.into_iter().filter(|name| !name.contains(' ')) {
+        root = root.subcommand(node(name));
     }
-
-    let commands = registry::commands().filter(|command| is_wanted(command.noun()));
-    let scripts = registry::rarer_scripts().filter(|tool| is_wanted(first_word(tool.names[0])));
-    let (nested, plain): (Vec<_>, Vec<_>) = scripts.partition(|tool| tool.names[0].contains(' '));
-
-    root = plain.into_iter().fold(root, add_tool);
-    root = commands.fold(root, add_command);
-    root = nested.into_iter().fold(root, add_tool);
-
-    root.mut_subcommands(|below| add_globals(below, false))
+    root
 }
 
 /// Gives the commands the order of the help.
@@ -66,30 +49,164 @@ pub(super) fn sorted(root: Command) -> Command {
     })
 }
 
-/// A script as it runs under its own name: without the options that only `kt` has.
-pub(super) fn of_script(tool: &'static Tool) -> Command {
-    fn only_kafkas(command: Command, options: &'static [Opt]) -> Command {
-        command.args(options.iter().filter(|option| !option.extension).map(argument))
+/// The node of a noun, a command or a script, with its verbs.
+pub(super) fn node(name: &'static str) -> Command {
+    let mut node = match registry::target(name, None) {
+        Target::Command(command) => of_command(command),
+        Target::Script(tool) => script_node::under_kt(tool).mut_subcommands(add_globals),
+        Target::Noun(_) => Command::new(name).about(Target::Noun(name).summary()),
+    };
+
+    if registry::command(name).is_none() {
+        node = add_globals(node);
+    }
+    if let Some(noun) = registry::noun(name) {
+        let verbs = noun.verbs.iter().map(|verb| aliases::add_to_options(of_command(verb)));
+        node = add_version(aliases::add_to_options(node), registry::script(name));
+        node = node.visible_aliases(noun.aliases.iter().copied()).subcommands(verbs);
+    } else {
+        node = aliases::add_to_options(node);
+    }
+    aliases::add_to_verbs(node.disable_help_subcommand(true))
+}
+
+/// Like [`node`], with Kafka's spelling of the verbs: `--create`.
+pub fn for_parsing(name: &'static str) -> Command {
+    let node = match registry::target(name, None) {
+        Target::Script(tool) if !tool.verbs.is_empty() => {
+            let action = |verb: &&Opt| Command::new(verb.name).long_flag(verb.name);
+            aliases::add_to_verbs(node(name).subcommands(tool.verbs.iter().map(action)))
+        }
+        _ => node(name),
+    };
+
+    node.mut_subcommands(|verb| match registry::command(&format!("{name} {}", verb.get_name())) {
+        Some(command) if command.has_long_flag => verb.long_flag(command.last_word()),
+        _ => verb,
+    })
+}
+
+/// The options that can stand before the command.
+pub(super) fn global_options() -> Command {
+    let options = OutputArgs::augment_args(ServerArgs::augment_args(Command::new("kt")));
+
+    aliases::add_to_options(add_globals(options))
+}
+
+pub fn is_global(arg: &Arg) -> bool {
+    arg.get_help_heading() == Some(HEADING)
+}
+
+pub fn of_command(command: &'static definition::Command) -> Command {
+    let has_paragraphs = command.about.contains('\n');
+    let mut node = (command.add_options)(Command::new(command.last_word()))
+        .about(command.summary())
+        .long_about(has_paragraphs.then_some(command.about))
+        .visible_aliases(command.aliases.iter().copied())
+        .hide(command.is_hidden);
+
+    node = completions::add_to_arguments(node, command.noun());
+    node = node.mut_args(|arg| match arg.get_long() {
+        Some(long) if parts::lacks_option(command.noun(), long) => arg.hide(true),
+        _ => arg,
+    });
+
+    let script = registry::script(command.name).or_else(|| registry::script(command.noun()));
+    for long in command.ignores {
+        node = node.arg(ignored(long, script));
+    }
+    if let Some(tool) = script {
+        node = node.mut_args(|arg| as_in_script(arg, tool));
+    }
+    add_globals(add_version(node, script))
+}
+
+fn ignored(long: &'static str, script: Option<&'static Tool>) -> Arg {
+    let of_script = script.into_iter().flat_map(|tool| tool.opts);
+    let option = of_script
+        .chain(COMMON)
+        .chain([PROPERTY])
+        .find(|option| option.name == long);
+
+    let arg = script_node::argument(option.unwrap_or(&Opt::flag(long)));
+    arg.hide(true).add(OptionKind::Ignored)
+}
+
+/// Gives an option the habits that it has in Kafka's script for the same work.
+fn as_in_script(arg: Arg, tool: &Tool) -> Arg {
+    let is_property = arg.get_long() == Some(PROPERTY.name) && tool.opts.contains(PROPERTY);
+
+    match tool.grammar {
+        // Two contexts are refused, so that no load goes to a cluster by mistake.
+        Grammar::Own if matches!(arg.get_action(), ArgAction::Set) && arg.get_long() != Some(opts::CONTEXT.name) => {
+            arg.add(LastWins)
+        }
+        Grammar::JoptSimple if is_property => arg.value_parser(with_empty_value),
+        _ => arg,
+    }
+}
+
+/// In Kafka's `--command-property`, a key without `=` has an empty value.
+fn with_empty_value(pair: &str) -> Result<String, std::convert::Infallible> {
+    let separator = if pair.contains('=') { "" } else { "=" };
+
+    Ok(format!("{pair}{separator}"))
+}
+
+/// `--version` prints Kafka's version, as in the script.
+fn add_version(node: Command, script: Option<&'static Tool>) -> Command {
+    let of_script = script.and_then(|tool| tool.opts.iter().find(|option| *option == VERSION));
+
+    match of_script {
+        Some(version) if tokens::find(&[&node], "--version").is_none() => {
+            node.arg(script_node::argument(version).hide(true))
+        }
+        _ => node,
+    }
+}
+
+/// Adds the options that every command takes, and puts all global options under one heading.
+///
+/// A command that has no use for one of them takes it, too, but its help omits it.
+fn add_globals(mut node: Command) -> Command {
+    let has = |spelling: &str| tokens::find(&[&node], spelling).is_some();
+    let connects = has("--bootstrap-server");
+
+    let mut log_requests = script_node::argument(LOG_REQUESTS).hide(!connects || has("-v"));
+    if !has("-v") {
+        log_requests = log_requests.short('v');
+    }
+    if !has("--verbose") {
+        log_requests = log_requests.alias("verbose");
     }
 
-    let bare = |name| Command::new(name).disable_help_flag(true).disable_help_subcommand(true);
-    let verbs = tool.commands.iter();
-    let verbs = verbs.map(|verb| only_kafkas(bare(verb.name).about(verb.about), verb.spec.opts));
+    let mut added = vec![
+        log_requests,
+        script_node::argument(ACCEPT).hide(!has("--yes")),
+        script_node::argument(YES).hide(true),
+        script_node::argument(&HELP.help("Print this help.")),
+    ];
+    added.extend(has("--output").then(|| script_node::argument(JSON)));
+    added.retain(|arg| !has(&format!("--{}", arg.get_id())));
 
-    only_kafkas(bare(tool.script), tool.opts).subcommands(verbs)
-}
+    // Those of a command with clap's subcommands apply to all of them.
+    let applies_below = registry::command(node.get_name()).is_some();
+    for arg in added {
+        node = node.arg(arg.global(applies_below));
+    }
 
-fn first_word(name: &str) -> &str {
-    name.split_once(' ').map_or(name, |(first, _)| first)
-}
+    let arrange = |arg: Arg| {
+        let mut globals = [BOOTSTRAP_SERVER, COMMAND_CONFIG, PROPERTY]
+            .into_iter()
+            .chain(COMMON)
+            .chain([ACCEPT, HELP, JSON, LOG_REQUESTS]);
 
-/// The part of the tree that a name such as `topics create` leads to.
-pub fn find(name: &str) -> Option<Command> {
-    let root = tree_of(&|noun| noun == first_word(name));
-
-    name.split(' ')
-        .try_fold(&root, |command, word| command.find_subcommand(word))
-        .cloned()
+        match globals.position(|global| arg.get_long() == Some(global.name)) {
+            Some(position) => arg.help_heading(HEADING).display_order(position),
+            None => arg,
+        }
+    };
+    node.disable_help_flag(true).mut_args(arrange)
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -98,249 +215,85 @@ pub enum Deprecated {
     Hidden,
 }
 
-/// The tree with all that releases have accepted, for man pages and completions.
+/// The tree for man pages, completions and `kt help --json`.
 ///
-/// There, a noun has the options of its verbs, because they may come first: `kt topics --topic t --describe`.
-pub fn with_released_options(deprecated: Deprecated) -> Command {
-    all().mut_subcommands(|command| {
-        let noun = command.get_name().to_owned();
-        let command = add_released(command, &noun, deprecated).mut_subcommands(|verb| {
-            let name = format!("{noun} {}", verb.get_name());
-            add_released(verb, &name, deprecated)
-        });
+/// There, a noun has the options of its actions, because they may come first: `kt topics --topic t --describe`.
+pub fn flattened(deprecated: Deprecated) -> Command {
+    all().mut_subcommands(|node| {
+        let name = node.get_name().to_owned();
+        let reveal = |node: Command, name: &str| match deprecated {
+            Deprecated::Shown => reveal_options_of_script(node, name),
+            Deprecated::Hidden => node,
+        };
 
-        add_globals(command, false)
+        reveal(add_options_of_actions(node), &name).mut_subcommands(|verb| {
+            let name = format!("{name} {}", verb.get_name());
+            reveal(verb, &name)
+        })
     })
 }
 
-fn add_released(mut command: Command, name: &str, deprecated: Deprecated) -> Command {
-    let Some(syntax) = released::syntax(name) else {
-        return command;
-    };
-    if registry::rarer_scripts().any(|tool| tool.names[0] == name) {
-        return command;
-    }
+fn add_options_of_actions(mut noun: Command) -> Command {
+    let verbs = registry::noun(noun.get_name()).map_or(&[][..], |noun| noun.verbs);
+    let mut options = Vec::new();
 
-    // Each released alias becomes an option of its own.
-    command = command.mut_args(|arg| arg.alias(None));
-
-    for option in &syntax.options {
-        let declared = parser::find_option(&command, &option.long).map(|arg| arg.get_id().clone());
-
-        command = match declared {
-            Some(id) if deprecated == Deprecated::Shown => command.mut_arg(id, |arg| arg.hide(false)),
-            Some(_) => command,
-            None => {
-                let arg = released_argument(&command, option, deprecated);
-                command.arg(completions::add_completer(arg, name))
-            }
-        };
-    }
-    command
-}
-
-fn released_argument(noun: &Command, option: &KnownOption, deprecated: Deprecated) -> Arg {
-    let mut of_verbs = noun.get_subcommands().flat_map(Command::get_arguments);
-    let of_verb = of_verbs.find(|arg| arg.get_long() == Some(&option.long) && !arg.is_hide_set());
-    let help = match noun.find_subcommand(&option.long) {
-        Some(verb) => verb.get_about(),
-        None => of_verb.and_then(Arg::get_help),
-    };
-
-    let is_free = |letter: &char| noun.get_arguments().all(|arg| arg.get_short() != Some(*letter));
-    let arg = Arg::new(format!("released {}", option.long))
-        .long(option.long.clone())
-        .short(option.short.filter(is_free))
-        .hide(help.is_none() && deprecated == Deprecated::Hidden)
-        .help(help.cloned().unwrap_or_else(|| "Accepted as in Kafka's script".into()));
-
-    let value_name = of_verb.and_then(|arg| arg.get_value_names()?.first().cloned());
-    match option.takes {
-        Takes::Nothing => arg.action(ArgAction::SetTrue),
-        _ => arg
-            .action(ArgAction::Append)
-            .value_name(value_name.unwrap_or_else(|| "VALUE".into())),
-    }
-}
-
-fn add_command(mut root: Command, command: &'static definition::Command) -> Command {
-    let mut node = parser::of(command);
-    if command.name == "backup" {
-        node = compat::with_forms_of_copy(node);
-    }
-    node = completions::add_to_arguments(node, command.noun());
-    node = node.mut_args(|arg| match arg.get_long() {
-        Some(long) if parts::lacks_option(command.noun(), long) => arg.hide(true),
-        _ => arg,
-    });
-
-    if command.noun() == command.name {
-        return root.subcommand(node);
-    }
-
-    // `kt producer-perf-test`
-    for alias in registry::script(command.name).map_or(&[][..], |tool| &tool.names[1..]) {
-        root = root.subcommand(node.clone().name(*alias).hide(true));
-    }
-    add_verb(root, command.noun(), node)
-}
-
-fn add_verb(mut root: Command, noun: &'static str, verb: Command) -> Command {
-    if root.find_subcommand(noun).is_none() {
-        root = root.subcommand(Command::new(noun).about(Target::Noun(noun).summary()));
-    }
-
-    root.mut_subcommand(noun, |noun| noun.subcommand(verb))
-}
-
-/// Adds a script to the clap command. `perf-test e2e-latency` becomes a subcommand of `perf-test`, and its other names
-/// become hidden commands.
-pub fn add_tool(root: Command, tool: &'static Tool) -> Command {
-    let aliases = tool.names[1..].iter().copied();
-    let Some((noun, verb)) = tool.names[0].split_once(' ') else {
-        return root.subcommand(tool_command(tool, tool.names[0]).visible_aliases(aliases));
-    };
-
-    let root = root.subcommands(aliases.map(|alias| tool_command(tool, alias).hide(true)));
-    add_verb(root, noun, tool_command(tool, verb))
-}
-
-fn tool_command(tool: &'static Tool, name: &'static str) -> Command {
-    let mut c = Command::new(name)
-        .about(tool.summary)
-        .disable_help_flag(true)
-        .disable_version_flag(true);
-    for command in tool.commands {
-        let nested = Command::new(command.name)
-            .about(command.about)
-            .disable_help_flag(true)
-            .disable_version_flag(true);
-        // Options of the tool may also follow the sub-command.
-        let shared = tool.opts.iter().filter(|o| !command.spec.opts.contains(o));
-        c = c.subcommand(add_options(nested, command.spec.opts.iter().chain(shared)));
-    }
-    c = add_options(c, tool.opts.iter());
-    if let Some(completer) = completions::of_words(tool) {
-        c = c.arg(
-            Arg::new("WORDS")
-                .action(ArgAction::Append)
-                .num_args(1..)
-                .hide(true)
-                .add(completer),
+    for verb in verbs.iter().filter(|verb| verb.has_long_flag) {
+        options.insert(
+            0,
+            script_node::argument(&Opt::flag(verb.last_word()).help(verb.summary())),
         );
+
+        let declared = noun.find_subcommand(verb.last_word()).into_iter();
+        options.extend(declared.flat_map(Command::get_arguments).filter_map(without_rules));
     }
-    c
-}
+    options.sort_by_key(|option| (option.is_hide_set(), option.get_long().map(str::to_owned)));
 
-fn add_options(command: Command, opts: impl Iterator<Item = &'static Opt>) -> Command {
-    command.args(with_common(opts).into_iter().map(argument))
-}
+    for option in options {
+        let same = format!("--{}", option.get_id());
+        let is_letter_free = |letter: &char| tokens::find(&[&noun], &format!("-{letter}")).is_none();
+        let letter = option.get_short().filter(is_letter_free);
 
-fn argument(option: &Opt) -> Arg {
-    let current = Opt {
-        deprecated: false,
-        ..*option
-    };
-    let mut arg = Arg::new(option.name)
-        .long(option.name)
-        .short(option.short)
-        .help(description(&current, Invocation::Kt))
-        .hide(option.deprecated);
-
-    arg = match option.arity {
-        Arity::Flag => return arg.action(ArgAction::SetTrue),
-        Arity::Required => arg,
-        Arity::Optional => arg.num_args(0..=1),
-    };
-    arg = arg.action(ArgAction::Append).value_name(value_name(option));
-
-    match completions::of_option(option) {
-        Some(completer) => arg.add(completer),
-        None if value_name(option) == "FILE" => arg.value_hint(clap::ValueHint::FilePath),
-        None => arg,
-    }
-}
-
-/// Kafka describes some values with a whole sentence.
-fn value_name(option: &Opt) -> String {
-    let name = plain_value_name(option.value_name);
-
-    match option.name {
-        "bootstrap-server" | "bootstrap-controller" => "SERVERS".to_owned(),
-        "command-config" => "FILE".to_owned(),
-        "command-property" => "KEY=VALUE".to_owned(),
-        _ if !name.contains(' ') && name.len() <= 20 => name.to_uppercase(),
-        _ if name.to_lowercase().contains("file") => "FILE".to_owned(),
-        _ if option.is_number() => "N".to_owned(),
-        _ => option.name.rsplit('-').next().unwrap_or_default().to_uppercase(),
-    }
-}
-
-/// Adds the shared options that `compat` translates, and puts all shared options under one heading.
-fn add_globals(mut command: Command, inherits_output: bool) -> Command {
-    let longs: Vec<String> = command
-        .get_arguments()
-        .filter_map(Arg::get_long)
-        .map(str::to_owned)
-        .collect();
-    let shorts: Vec<char> = command.get_arguments().filter_map(Arg::get_short).collect();
-    let has = |long: &str| longs.iter().any(|known| known == long);
-    let flag = |name: &'static str, help: &'static str| {
-        Arg::new(name)
-            .action(ArgAction::SetTrue)
-            .help(help)
-            .help_heading(HEADING)
-    };
-
-    let has_output = inherits_output || has("output");
-    if has_output && !has("json") {
-        command = command.arg(flag("json", "The same as -o json.").long("json"));
-    }
-    if has(BOOTSTRAP_SERVER.name) && !shorts.contains(&'v') {
-        command = command.arg(
-            flag(
-                "log-requests",
-                "Log connections and requests to stderr, without their contents.",
-            )
-            .short('v'),
-        );
-    }
-    if has(BOOTSTRAP_SERVER.name) && !has(PROPERTY.name) {
-        let property = Arg::new(PROPERTY.name)
-            .long(PROPERTY.name)
-            .value_name(PROPERTY.value_name);
-        command = command.arg(property.action(ArgAction::Append).help(PROPERTY.help));
-    }
-    if has(BOOTSTRAP_SERVER.name) && has(YES.name) {
-        let accept = Arg::new(ACCEPT.name).long(ACCEPT.name).value_name(ACCEPT.value_name);
-        let accept = accept.action(ArgAction::Append).help(ACCEPT.help);
-        command = command.arg(accept);
-    }
-    if !has(HELP.name) {
-        command = command.arg(flag("help", "Print this help.").long("help").action(ArgAction::Help));
-    }
-
-    let arrange = |mut arg: Arg| {
-        let letter = LETTERS
-            .iter()
-            .find(|(long, letter)| arg.get_long() == Some(long) && !shorts.contains(letter));
-        if let Some((_, letter)) = letter {
-            arg = arg.short(*letter);
+        match tokens::find(&[&noun], &same).map(|known| known.get_id().clone()) {
+            None => noun = noun.arg(option.short(letter)),
+            Some(id) if !option.is_hide_set() => noun = noun.mut_arg(id, |known| known.hide(false)),
+            Some(_) => {}
         }
+    }
+    noun
+}
 
-        let mut globals = [BOOTSTRAP_SERVER, COMMAND_CONFIG, PROPERTY]
-            .into_iter()
-            .chain(COMMON)
-            .chain([ACCEPT, HELP]);
-        let Some(position) = globals.position(|global| arg.get_long() == Some(global.name)) else {
-            return arg;
-        };
+/// A copy of an option that refers to no other, and so can stand in another command.
+fn without_rules(option: &Arg) -> Option<Arg> {
+    let long = option.get_long()?.to_owned();
+    let mut copy = Arg::new(long.clone())
+        .long(long)
+        .short(option.get_short())
+        .help(option.get_help().cloned().unwrap_or_default())
+        .help_heading(is_global(option).then_some(HEADING))
+        .hide(option.is_hide_set())
+        .action(ArgAction::SetTrue);
 
-        arg.help_heading(HEADING).display_order(position)
+    if let Some([value_name, ..]) = option.get_value_names().filter(|_| !tokens::is_flag(option)) {
+        let optional = if tokens::may_omit_value(option) { 0 } else { 1 };
+        copy = copy
+            .action(ArgAction::Append)
+            .value_name(value_name.clone())
+            .num_args(optional..=1);
+        copy = completions::add_completer(copy, "");
+    }
+    Some(copy)
+}
+
+/// The help hides the deprecated options of Kafka's script. The man page has them all.
+fn reveal_options_of_script(node: Command, name: &str) -> Command {
+    let Some(tool) =
+        registry::script(name).filter(|tool| !matches!(registry::target(tool.names[0], None), Target::Script(_)))
+    else {
+        return node;
     };
 
-    command
-        .disable_help_flag(true)
-        .mut_args(arrange)
-        .mut_subcommands(|below| add_globals(below, has_output))
+    node.mut_args(|arg| {
+        let is_kafkas = tool.opts.iter().any(|option| arg.get_long() == Some(option.name));
+        if is_kafkas { arg.hide(false) } else { arg }
+    })
 }

@@ -7,6 +7,7 @@ use std::sync::atomic::Ordering;
 use parking_lot::Mutex;
 
 use super::line;
+use crate::cluster::Session;
 use crate::cluster::opened::Pool;
 use crate::{CliError, CliResult, Invocation, Ui};
 
@@ -33,11 +34,11 @@ pub fn read(pool: &Arc<Pool>, words: &[String]) -> CliResult {
     let said = Said::default();
     let mut silent = Ui::with_streams(Invocation::Kt, Box::new(io::sink()), Box::new(said.clone()));
 
-    let session = silent.session();
+    let session = &Session::default();
     session.share_clients(pool.clone());
     let is_asked = session.begin_trial(&mut silent);
 
-    match line::run_silently(&mut silent, words).result {
+    match line::run_silently(&mut silent, session, words).result {
         Err(usage @ CliError::Usage { .. }) => Err(usage),
         Err(CliError::Exit(0)) => Ok(()),
         Err(_) if is_asked.load(Ordering::Relaxed) => Ok(()),

@@ -10,9 +10,10 @@ use kt_lines::format::{Formats, Setup, Unspecified};
 use kt_ops::records::{Filter, LeaderTimeouts, Selection, Times};
 
 use super::formats;
+use crate::args::kind::OptionKind;
 use crate::args::values;
 use crate::cluster::nearest;
-use crate::cluster::{self, Access, Choice};
+use crate::cluster::{self, Access, Choice, Session};
 use crate::{CliError, CliResult, Ui};
 
 /// The options that limit which part of a topic is read.
@@ -22,10 +23,10 @@ pub struct RangeArgs {
     #[arg(short, long, value_name = "N", value_parser = values::whole_number::<i32>, allow_negative_numbers = true)]
     pub partition: Option<i32>,
     /// Only records from this time on: ISO-8601, '2h ago', or ms since 1970.
-    #[arg(long, value_name = "TIME", value_parser = values::time_ms, allow_hyphen_values = true)]
+    #[arg(long, value_name = "TIME", add = OptionKind::Time, value_parser = values::time_ms, allow_hyphen_values = true)]
     pub from_time: Option<i64>,
     /// Only records before this time.
-    #[arg(long, value_name = "TIME", value_parser = values::time_ms, allow_hyphen_values = true)]
+    #[arg(long, value_name = "TIME", add = OptionKind::Time, value_parser = values::time_ms, allow_hyphen_values = true)]
     pub until_time: Option<i64>,
 }
 
@@ -103,8 +104,8 @@ pub struct Clients {
 }
 
 impl Clients {
-    pub async fn open(ui: &Ui, choice: Choice, access: Access) -> CliResult<Self> {
-        let target = choice.open_for_admin(ui, &ui.session(), access)?;
+    pub async fn open(ui: &Ui, session: &Session, choice: Choice, access: Access) -> CliResult<Self> {
+        let target = choice.open_for_admin(ui, session, access)?;
 
         let mut props = target.connect.props.clone();
         props.set("bootstrap.servers", target.bootstrap_servers());

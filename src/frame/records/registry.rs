@@ -4,7 +4,7 @@ use std::cell::LazyCell;
 
 use crate::cluster::contexts_file::{Context, Contexts};
 use crate::cluster::route::RouteArgs;
-use crate::cluster::{Choice, ConnectionOptions, properties_file, protection};
+use crate::cluster::{Choice, ConnectionOptions, Session, properties_file, protection};
 use crate::records::formats;
 use crate::{CliError, CliResult, Ui};
 use kt_client::props::Properties;
@@ -39,17 +39,17 @@ pub struct RegistryArgs {
 impl RegistryArgs {
     /// # Errors
     /// The context or the properties file cannot be read, or a setting is invalid.
-    pub fn client(&self, ui: &Ui) -> CliResult<Client> {
-        Ok(self.connect(ui)?.0)
+    pub fn client(&self, ui: &Ui, session: &Session) -> CliResult<Client> {
+        Ok(self.connect(ui, session)?.0)
     }
 
-    fn connect(&self, ui: &Ui) -> CliResult<(Client, Properties)> {
+    fn connect(&self, ui: &Ui, session: &Session) -> CliResult<(Client, Properties)> {
         let given = ConnectionOptions {
             config_file: self.command_config.as_deref(),
             overrides: self.route.properties()?,
             ..ConnectionOptions::default()
         };
-        let choice = Choice::in_context(ui, &ui.session(), self.context.as_deref(), given)?;
+        let choice = Choice::in_context(ui, session, self.context.as_deref(), given)?;
         choice.require_cluster_of_context(ui)?;
 
         let mut props = choice.props().clone();
@@ -65,9 +65,9 @@ impl RegistryArgs {
     ///
     /// # Errors
     /// See above.
-    pub fn client_for_change(&self, ui: &Ui) -> CliResult<Client> {
-        let (client, props) = self.connect(ui)?;
-        if !self.yes && !ui.has_yes() && !ui.session().is_dry_run() {
+    pub fn client_for_change(&self, ui: &Ui, session: &Session) -> CliResult<Client> {
+        let (client, props) = self.connect(ui, session)?;
+        if !self.yes && !ui.has_yes() && !session.is_dry_run() {
             check_protection(&props)?;
         }
         Ok(client)

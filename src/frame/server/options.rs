@@ -13,6 +13,7 @@ use super::security::SecurityArgs;
 use super::services::ServiceArgs;
 use super::{LogArgs, parse_overrides, read_properties};
 use crate::args::argv::Secret;
+use crate::args::kind::LastWins;
 use crate::process::system;
 use crate::{CliError, CliResult};
 
@@ -24,10 +25,10 @@ pub const DEFAULT_REGISTRY_PORT: u16 = 8081;
 #[group(skip)]
 pub struct Args {
     /// The port to listen on, or 0 for any free port. By default 9092; for 'kt dev', any free port.
-    #[arg(long, overrides_with = "port")]
+    #[arg(long, add = LastWins)]
     port: Option<u16>,
     /// The address to listen on and to advertise to clients. By default 127.0.0.1.
-    #[arg(long, overrides_with = "host")]
+    #[arg(long, add = LastWins)]
     host: Option<String>,
     /// The name under which clients reach this machine, such as host.docker.internal. By default, that of --host.
     #[arg(long, value_name = "HOST", value_parser = parse_host)]

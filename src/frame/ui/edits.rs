@@ -12,7 +12,7 @@ use kt_ops::rows;
 use serde_json::Value;
 
 use super::table::{self, Receipt, Shape, Sheet};
-use super::{Ui, count, progress};
+use super::{Ui, count};
 use crate::args::units;
 use crate::{CliError, CliResult};
 
@@ -164,15 +164,6 @@ pub fn print_losses(ui: &mut Ui, losses: &[Loss]) -> CliResult {
 }
 
 pub const LOSS_QUESTION: &str = "This cannot be undone. Continue?";
-
-/// Warns of what a change destroys as a side effect, and returns whether to make it.
-pub fn review(losses: &[impl std::fmt::Display], asks: bool) -> bool {
-    for loss in losses {
-        progress::tell(&format!("warning: {loss}"));
-    }
-
-    losses.is_empty() || !asks || super::questions::ask(LOSS_QUESTION)
-}
 
 /// Says on stderr what a dry run would have destroyed for good.
 ///

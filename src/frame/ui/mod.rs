@@ -23,7 +23,7 @@ pub mod terminal;
 pub(crate) mod voice;
 mod wrapping;
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::fmt;
 use std::fs::File;
 use std::io::{self, IsTerminal, Write};
@@ -34,7 +34,6 @@ use parking_lot::Mutex;
 
 use super::{CliError, CliResult};
 use crate::args::opts::Parsed;
-use crate::cluster::Session;
 use crate::process::system;
 use crate::ui::jq::Filtered;
 use crate::ui::pager::{Output, Pager};
@@ -80,8 +79,8 @@ pub struct Ui {
     pub(crate) connection_options_of_batch: Vec<String>,
     /// The options of the command line that only earlier releases of Kafka had.
     pub(crate) removed_options: Vec<String>,
-    /// See [`Ui::session`]. Nothing in this module uses it.
-    session: Session,
+    /// Whether the rows that it prints are those of a dry run.
+    pub(crate) is_dry_run: Cell<bool>,
     /// See [`Ui::set_silent`].
     is_silent: bool,
     /// The real stdout, while [`Ui::out`] leads nowhere.
@@ -146,7 +145,7 @@ impl Ui {
             connection_options: Vec::new(),
             connection_options_of_batch: Vec::new(),
             removed_options: Vec::new(),
-            session: Session::default(),
+            is_dry_run: Cell::new(false),
             is_silent: false,
             muted: None,
             out: Filtered::new(Escaping::new(out, screen.is_some() && adapts)),
@@ -173,7 +172,7 @@ impl Ui {
             connection_options: Vec::new(),
             connection_options_of_batch: Vec::new(),
             removed_options: Vec::new(),
-            session: Session::default(),
+            is_dry_run: Cell::new(false),
             is_silent: false,
             muted: None,
             out: Filtered::new(Escaping::new(Output::new(out), false)),
@@ -188,14 +187,6 @@ impl Ui {
             accepted_questions: Arc::default(),
             found_harms: None,
         }
-    }
-
-    /// The session of the command that prints here.
-    ///
-    /// The dispatcher and released functions, among them the `run` of each script and standalone command, get nothing
-    /// but a `Ui`, so they find the session this way. Verbs and tools take a `&Session`.
-    pub fn session(&self) -> Session {
-        self.session.clone()
     }
 
     /// Treats stdout as a terminal of this size, for tests.
@@ -496,14 +487,8 @@ pub struct OutputArgs {
 }
 
 impl OutputArgs {
-    /// # Errors
-    /// The format is unknown.
-    pub fn apply(&self, ui: &mut Ui) -> CliResult {
-        self.apply_with_jq_format(ui, Format::Json)
-    }
-
     /// `jq_format` applies if there is `--jq` but no `-o`.
-    pub(crate) fn apply_with_jq_format(&self, ui: &mut Ui, jq_format: Format) -> CliResult {
+    pub(crate) fn apply(&self, ui: &mut Ui, jq_format: Format) -> CliResult {
         if self.no_pager {
             ui.disable_pager();
         }

@@ -26,7 +26,7 @@ impl Ui {
 
     /// The way to put questions to the user. `None` if nobody is there, with `--yes`, and in a dry run.
     pub fn person(&self) -> Option<Ask> {
-        let asks = self.can_ask() && !self.has_yes() && !self.session.is_dry_run();
+        let asks = self.can_ask() && !self.has_yes() && !self.is_dry_run.get();
 
         asks.then(|| Arc::new(ask) as Ask)
     }
@@ -63,11 +63,10 @@ impl Ui {
             .collecting(self.found_harms.clone())
     }
 
-    /// Returns a front in the same session that prints nothing, and adds harms to `found` instead of refusing them.
+    /// Returns a front that prints nothing, and adds harms to `found` instead of refusing them.
     pub(crate) fn for_preview(&self, found: Found) -> Self {
         let mut silent = Self::with_streams(Invocation::Kt, Box::new(io::sink()), Box::new(io::sink()));
 
-        silent.session = self.session();
         silent
             .connection_options_of_batch
             .clone_from(&self.connection_options_of_batch);

@@ -463,7 +463,7 @@ impl Sheet {
             Format::Csv => Ok(ui.out().write_all(&self.csv(rows)?)?),
             Format::Table | Format::Kafka => {
                 let mut table = self.table(rows, ui.out_is_terminal());
-                if ui.shows_tables() && ui.session().is_dry_run() {
+                if ui.shows_tables() && ui.is_dry_run.get() {
                     self.omit_successes(&mut table);
                 }
                 Ok(ui.write_styled(&table.text(ui.screen_width(), ui.out_has_colour()))?)

@@ -26,13 +26,13 @@ harms! {
     EXPIRED_RECORDS = "expired-records":
         "writing records that are older than the topic's `retention.ms`";
     OVER_RETENTION = "over-retention":
-        "writing a file or an import that is larger than the topic's `retention.bytes`";
+        "writing a file, an import or a copy that is larger than the topic's `retention.bytes`";
     SPLIT_KEYS = "split-keys":
         "putting a key of a compacted topic into a second partition, where it no longer replaces its old value";
     MISSING_SCHEMA = "missing-schema":
         "writing text where consumers expect a schema, or where the schema has an encryption rule";
     WRONG_SCHEMA_ID = "wrong-schema-id":
-        "importing records with a schema id that may not be theirs in this registry";
+        "importing or copying records with a schema id that may not be theirs in the target's registry";
     AMBIGUOUS_UNION = "ambiguous-union":
         "importing a readable Avro export that does not say which branch of a union a value has";
     WRONG_FORMAT = "wrong-format":
@@ -78,7 +78,7 @@ harms! {
     OVERWRITTEN_VALUES = "overwritten-values":
         "restoring or replaying a key's old value over a newer one, or without being able to check that";
     COMPACTED_TARGET = "compacted-target":
-        "a restore or a copy that makes an existing topic compact or delete its own records";
+        "a restore or a copy after which compaction removes the target's own records, or records that the source keeps";
     SKIPPED_INPUT = "skipped-input":
         "leaving a group's offsets past records that it has not processed in the target";
     DUPLICATE_RECORDS = "duplicate-records":
@@ -86,7 +86,7 @@ harms! {
     REVIVED_KEYS = "revived-keys":
         "restoring keys whose deletion the backup has missed";
     OPEN_TOPIC = "open-topic":
-        "a restored or copied topic that more users can read or write than its source";
+        "a restored or copied topic that more users can use than its source";
     UNENCRYPTED_COPY = "unencrypted-copy":
         "copying an encrypted backup to one that is not encrypted";
     UNMATCHED_GUARD = "unmatched-guard":

@@ -74,6 +74,11 @@ fn parse(text: &str, now: DateTime<Utc>) -> Result<i64, ErrorSuffix> {
         return Ok(parse_number(seconds, now_ms)? + i64::from(millis(fraction).unwrap_or(0)));
     }
 
+    // `--since 10m` and `--until 5m` count back from now.
+    if let Ok(age) = age_ms(text) {
+        return Ok(now_ms.saturating_sub(age));
+    }
+
     match DateTime::parse_from_rfc2822(text) {
         Ok(time) => Ok(time.timestamp_millis()),
         Err(_) => parse_calendar(&lower, now.date_naive()),

@@ -1,7 +1,6 @@
 //! Facts that a writer reports about its topic.
 
 use crate::operations::Command;
-use crate::time::short_duration;
 use crate::words::count;
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -21,12 +20,6 @@ pub enum Finding {
     NotCreated { topic: String, command: Command },
     #[error("the new topic {topic} has {config}=-1, so that it keeps these records")]
     KeepsRecords { topic: String, config: &'static str },
-    #[error(
-        "records are older than the retention.ms of topic {topic} ({}), so Kafka can delete them at its next check; to \
-         keep them, give the topic retention.ms=-1, and write those again that are gone by then",
-        short_duration(*.retention_ms)
-    )]
-    TooOld { topic: String, retention_ms: i64 },
     #[error("the stream has filled the retention.bytes of topic {topic}, which now drops its oldest records")]
     Rolling { topic: String },
     #[error(
@@ -63,9 +56,6 @@ fn advice_for_missing_partition(may_move_keys: bool) -> &'static str {
 impl Finding {
     /// The line for a terminal.
     pub fn line(&self) -> String {
-        match self {
-            Self::TooOld { .. } => format!("warning: {self}"),
-            _ => format!("note: {self}"),
-        }
+        format!("note: {self}")
     }
 }

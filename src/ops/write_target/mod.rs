@@ -22,7 +22,6 @@ use kt_client::admin::{Admin, ConfigResource, DescribeConfigsOptions, ResourceTy
 use kt_client::props::Properties;
 use kt_client::{Bootstrap, ConnectConfig};
 use kt_formats::record::Compression;
-use kt_java::lang::now_ms;
 use tokio::task::JoinHandle;
 
 pub use self::admission::Intent;
@@ -41,20 +40,6 @@ use crate::{harm::Harm, records::path::Part};
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(30);
 /// The bit of `AclOperation.DESCRIBE_CONFIGS` in a topic's authorized operations.
 const DESCRIBE_CONFIGS: i32 = 1 << 10;
-
-/// The timestamps of records whose partitions and order are not known.
-#[derive(Clone, Debug, Default)]
-pub struct Tally {
-    oldest_ms: Option<i64>,
-}
-
-impl Tally {
-    pub fn add_timestamp(&mut self, timestamp: Option<i64>) {
-        if let Some(ms @ 0..) = timestamp {
-            self.oldest_ms = Some(self.oldest_ms.map_or(ms, |oldest| oldest.min(ms)));
-        }
-    }
-}
 
 /// What the cluster says about a topic.
 #[derive(Clone, Copy, Debug)]
@@ -200,21 +185,6 @@ impl Target {
     #[cfg(not(feature = "schemas"))]
     pub fn check_text(&mut self, _: Part) -> impl Future<Output = Option<Harm>> + use<> {
         std::future::ready(None)
-    }
-
-    /// For a service that keeps the timestamps of its source, and does not stop for them. Returns each finding once.
-    pub async fn check(&mut self, records: &Tally) -> Vec<Finding> {
-        if let Some(oldest_ms) = records.oldest_ms
-            && let Some(Facts { limits, .. }) = self.facts().await
-            && let Some(retention_ms) = limits.retention_ms
-            && !limits.is_assumed
-            && limits.has_expired(oldest_ms, now_ms())
-        {
-            let topic = self.topic.clone();
-            self.report(Finding::TooOld { topic, retention_ms });
-        }
-
-        self.take_findings()
     }
 
     /// For a preview of one record. In a run of many, the broker's refusal says the same.

@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use kt_frame::args::tool::Purpose;
-use kt_frame::definition::{Command, Standalone};
+use kt_frame::cluster::Session;
+use kt_frame::definition::{Command, Effect, Runtime, Verb};
 use kt_frame::{CliError, CliResult, Ui};
 use kt_node_setup::container::{self, Container, Image};
 
@@ -14,12 +15,23 @@ pub(crate) static COMMAND: Command = Command {
     about: "Write the properties file that a container's variables describe",
     purpose: Purpose::Broker,
     is_hidden: true,
-    ..Command::standalone::<Args>()
+    effect: Effect::Other,
+    ..Command::of::<Args>()
 };
 
-impl Standalone for Args {
-    fn run(self, ui: &mut Ui) -> CliResult {
-        run(ui, &self)
+impl Verb for Args {
+    type Request = Self;
+
+    const CONNECTS: bool = false;
+    const HAS_FORMATS: bool = false;
+    const RUNTIME: Runtime = Runtime::None;
+
+    fn request(self, _: &Ui) -> CliResult<Self> {
+        Ok(self)
+    }
+
+    async fn run(ui: &mut Ui, _: &Session, args: Self) -> CliResult {
+        run(ui, &args)
     }
 }
 

@@ -18,9 +18,8 @@ use kt_client::admin::DescribeClusterOptions;
 use kt_client::config::parse_addresses;
 use kt_client::config_def;
 use kt_frame::args::tool::Purpose;
-use kt_frame::cluster::{Access, ServerArgs};
-use kt_frame::definition::{self, Command, Standalone};
-use kt_frame::ui::OutputArgs;
+use kt_frame::cluster::{Access, Session};
+use kt_frame::definition::{Command, Effect, Verb};
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Ui};
 
@@ -37,22 +36,19 @@ pub(crate) static COMMAND: Command = Command {
         ("kt broker-ctl heal", "Clear all injected faults"),
     ],
     shapes: &[&DONE, &LOGS, &NODES, &PARTITIONS, &GROUPS, &FAULTS, &FIRED],
-    ..Command::standalone::<CommandLine>()
+    effect: Effect::Other,
+    ..Command::of::<Args>()
 };
 
-#[derive(Debug, clap::Args)]
-#[command(after_help = commands_help())]
-struct CommandLine {
-    #[command(flatten)]
-    args: Args,
-    #[command(flatten)]
-    output: OutputArgs,
-}
+impl Verb for Args {
+    type Request = Self;
 
-impl Standalone for CommandLine {
-    fn run(self, ui: &mut Ui) -> CliResult {
-        self.output.apply(ui)?;
-        definition::run_to_end(run(ui, self.args))
+    fn request(self, _: &Ui) -> CliResult<Self> {
+        Ok(self)
+    }
+
+    async fn run(ui: &mut Ui, session: &Session, args: Self) -> CliResult {
+        run(ui, session, args).await
     }
 }
 
@@ -60,12 +56,11 @@ impl Standalone for CommandLine {
 pub const CONTROL_VARIABLE: &str = kt_frame::server::environment::CONTROL_VARIABLE;
 
 #[derive(Debug, clap::Args)]
+#[command(after_help = commands_help())]
 pub struct Args {
     /// What to do, see below.
     #[arg(required = true, value_name = "COMMAND")]
     command: Vec<String>,
-    #[command(flatten)]
-    server: ServerArgs,
     /// Use the address of 'kt broker --control' instead, which also works from other machines and if no broker runs.
     /// By default $KT_CONTROL, which 'kt dev --control' sets.
     #[arg(long, value_name = "HOST:PORT", conflicts_with_all = ["bootstrap_server", "command_config", "context"])]
@@ -179,31 +174,35 @@ const RESPONSE_FIELDS: &[(&str, &Shape)] = &[
 ///
 /// # Errors
 /// The address is not that of a `kt broker` on this machine, or the broker rejects the command.
-pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
+pub async fn run(ui: &mut Ui, session: &Session, args: Args) -> CliResult {
     let command = match args.command.as_slice() {
         // As in the body of an HTTP request.
         [line] => line.parse(),
         words => Instruction::from_words(words.iter().cloned()),
     };
     let command = command.map_err(|e| CliError::usage(e.to_string()))?;
-    let default = || std::env::var(CONTROL_VARIABLE).ok().filter(|_| !args.server.is_given());
+    let default = || {
+        std::env::var(CONTROL_VARIABLE)
+            .ok()
+            .filter(|_| !session.options().is_given())
+    };
     let answer = match args.control.clone().or_else(default) {
         Some(address) => send_by_http(&address, &command)?,
-        None => send_to_cluster(ui, &args, &command).await?,
+        None => send_to_cluster(ui, session, &command).await?,
     };
     print(ui, &command, &answer)
 }
 
-async fn send_to_cluster(ui: &mut Ui, args: &Args, command: &Instruction) -> CliResult<Value> {
+async fn send_to_cluster(ui: &mut Ui, session: &Session, command: &Instruction) -> CliResult<Value> {
     let access = Access::change_if(command.is_change());
-    let choice = args.server.choose(ui)?;
+    let choice = session.choose(ui)?;
     // Through a tunnel, the addresses are those of another machine.
     let is_direct = Route::of(choice.props())?.is_direct();
     // The faults of a proxy change nothing in its cluster, however protected that is.
     if is_direct && let Some(answer) = send_to_proxy(choice.bootstrap_servers(), command) {
         return answer;
     }
-    let mut target = choice.open(ui, access)?;
+    let mut target = choice.open(ui, session, access)?;
     // Faults do not affect this client.
     target.connect.props.set("client.id", CLIENT_ID);
     if is_direct && let Some(answer) = send_to_stand_in(target.bootstrap_servers(), command) {

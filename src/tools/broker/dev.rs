@@ -1,8 +1,8 @@
 //! `kt dev -- COMMAND`: starts a broker, runs a command against it, and returns the command's exit code.
 
 use kt_frame::args::tool::Purpose;
-use kt_frame::definition::{Command, Effect, Standalone};
-use kt_frame::process::runtime;
+use kt_frame::cluster::Session;
+use kt_frame::definition::{Command, Effect, Runtime, Verb};
 use kt_frame::process::system;
 use kt_frame::server::advice;
 use kt_frame::server::sandbox::Sandbox;
@@ -23,12 +23,22 @@ pub(crate) static COMMAND: Command = Command {
         "The broker could not start.",
     ],
     effect: Effect::Exclusive,
-    ..Command::standalone::<Args>()
+    ..Command::of::<Args>()
 };
 
-impl Standalone for Args {
-    fn run(self, ui: &mut Ui) -> CliResult {
-        runtime::block_on_all(run(ui, self))?
+impl Verb for Args {
+    type Request = Self;
+
+    const CONNECTS: bool = false;
+    const HAS_FORMATS: bool = false;
+    const RUNTIME: Runtime = Runtime::AllThreads;
+
+    fn request(self, _: &Ui) -> CliResult<Self> {
+        Ok(self)
+    }
+
+    async fn run(ui: &mut Ui, _: &Session, args: Self) -> CliResult {
+        run(ui, args).await
     }
 }
 

@@ -4,6 +4,7 @@ use std::io;
 use std::path::Path;
 use std::time::Duration;
 
+use kt_frame::args::kind::OptionKind;
 use kt_frame::args::values;
 use kt_frame::process::system;
 use kt_frame::{CliError, CliResult};
@@ -20,7 +21,7 @@ pub struct Lifetime {
     #[arg(long, value_name = "PID", requires = "detach", value_parser = clap::value_parser!(i32).range(1..))]
     owner: Option<i32>,
     /// With --detach, stop after this time, such as 2h.
-    #[arg(long, value_name = "DURATION", requires = "detach", value_parser = values::duration)]
+    #[arg(long, value_name = "DURATION", add = OptionKind::Duration, requires = "detach", value_parser = values::duration)]
     time_limit: Option<Duration>,
 }
 

@@ -16,7 +16,8 @@ use std::path::{Path, PathBuf};
 
 use kt_broker::ClusterBuilder;
 use kt_frame::args::tool::Purpose;
-use kt_frame::definition::{self, Command, Effect, Standalone};
+use kt_frame::cluster::Session;
+use kt_frame::definition::{self, Command, Effect, Runtime, Verb};
 use kt_frame::process::{runtime, system};
 pub use kt_frame::server::client_config::ClientConfigFile;
 use kt_frame::server::environment::Environment;
@@ -24,7 +25,6 @@ pub use kt_frame::server::options::{Args, ClusterArgs, serve_control, start};
 use kt_frame::server::services::{self, Kind, RequestedServices};
 use kt_frame::server::{self, advice};
 pub use kt_frame::server::{LogArgs, STARTED, StopCondition};
-use kt_frame::ui::OutputArgs;
 use kt_frame::{CliError, CliResult, Ui};
 
 use self::leases::Leases;
@@ -47,7 +47,7 @@ pub(crate) static COMMAND: Command = Command {
     shapes: &[&STARTED],
     exit_codes: definition::SERVER_EXIT_CODES,
     effect: Effect::Exclusive,
-    ..Command::standalone::<CommandLine>()
+    ..Command::of::<CommandLine>()
 };
 
 #[derive(Debug, clap::Args)]
@@ -56,14 +56,20 @@ struct CommandLine {
     args: Args,
     #[command(flatten)]
     how: RunArgs,
-    #[command(flatten)]
-    output: OutputArgs,
 }
 
-impl Standalone for CommandLine {
-    fn run(self, ui: &mut Ui) -> CliResult {
-        self.output.apply(ui)?;
-        run(ui, &self.args, &self.how)
+impl Verb for CommandLine {
+    type Request = Self;
+
+    const CONNECTS: bool = false;
+    const RUNTIME: Runtime = Runtime::None;
+
+    fn request(self, _: &Ui) -> CliResult<Self> {
+        Ok(self)
+    }
+
+    async fn run(ui: &mut Ui, _: &Session, args: Self) -> CliResult {
+        run(ui, &args.args, &args.how)
     }
 }
 

@@ -15,13 +15,12 @@ use kt_frame::args::argv::client_secret_at;
 use kt_frame::args::tool::Purpose;
 use kt_frame::cluster::contexts_file::{self, Contexts};
 use kt_frame::cluster::route::RouteArgs;
-use kt_frame::cluster::{BOOTSTRAP_VARIABLE, CONFIG_VARIABLE};
+use kt_frame::cluster::{BOOTSTRAP_VARIABLE, CONFIG_VARIABLE, Session};
 use kt_frame::cluster::{Choice, ConnectionOptions, Source};
-use kt_frame::definition::{self, Standalone, Subcommand};
+use kt_frame::definition::{self, Effect, Runtime, Subcommand, Verb};
 use kt_frame::process::runtime;
 use kt_frame::server::environment;
 use kt_frame::ui::Format;
-use kt_frame::ui::OutputArgs;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::connect::secrets::{HIDDEN, hide_embedded};
@@ -29,6 +28,7 @@ use kt_ops::harm::{Harm, HarmId};
 
 pub(crate) static COMMAND: definition::Command = definition::Command {
     name: "context",
+    aliases: &["contexts", "ctx"],
     about: "Manage named cluster connections\n\n\
         A context holds the servers of a cluster and the client properties for it. After 'kt context use NAME', \
         commands without --bootstrap-server connect to it. 'kt TOOL --context NAME' chooses it for one command.\n\n\
@@ -58,21 +58,28 @@ pub(crate) static COMMAND: definition::Command = definition::Command {
         Subcommand::printing("context show", &[&CONTEXT]),
         Subcommand::printing("context use", &[&CHANGED]),
     ],
-    ..definition::Command::standalone::<CommandLine>()
+    effect: Effect::Other,
+    ..definition::Command::of::<CommandLine>()
 };
 
 #[derive(Debug, clap::Args)]
 struct CommandLine {
     #[command(subcommand)]
     command: Command,
-    #[command(flatten)]
-    output: OutputArgs,
 }
 
-impl Standalone for CommandLine {
-    fn run(self, ui: &mut Ui) -> CliResult {
-        self.output.apply(ui)?;
-        run(ui, self.command)
+impl Verb for CommandLine {
+    type Request = Self;
+
+    const CONNECTS: bool = false;
+    const RUNTIME: Runtime = Runtime::None;
+
+    fn request(self, _: &Ui) -> CliResult<Self> {
+        Ok(self)
+    }
+
+    async fn run(ui: &mut Ui, _: &Session, args: Self) -> CliResult {
+        run(ui, args.command)
     }
 }
 

@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use kt_frame::args::tool::Purpose;
-use kt_frame::cluster::{Access, ServerArgs};
-use kt_frame::definition::{self, Command, Standalone};
+use kt_frame::cluster::{Access, Session};
+use kt_frame::definition::{Command, Effect, Verb};
 use kt_frame::process::files::write_atomically;
 use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::Names;
@@ -26,12 +26,21 @@ pub(crate) static COMMAND: Command = Command {
         ),
         ("kt export DIR", "Write all topics and users to a directory"),
     ],
-    ..Command::standalone::<Args>()
+    effect: Effect::Other,
+    ..Command::of::<Args>()
 };
 
-impl Standalone for Args {
-    fn run(self, ui: &mut Ui) -> CliResult {
-        definition::run_to_end(run(ui, self))
+impl Verb for Args {
+    type Request = Self;
+
+    const HAS_FORMATS: bool = false;
+
+    fn request(self, _: &Ui) -> CliResult<Self> {
+        Ok(self)
+    }
+
+    async fn run(ui: &mut Ui, session: &Session, args: Self) -> CliResult {
+        run(ui, session, args).await
     }
 }
 
@@ -51,15 +60,13 @@ pub struct Args {
     /// The schema registry, if not that of the context or of SCHEMA_REGISTRY_URL.
     #[arg(long, value_name = "URL")]
     schema_registry: Option<String>,
-    #[command(flatten)]
-    server: ServerArgs,
 }
 
 const FILES: [&str; 3] = ["topics.yaml", "users.yaml", "jikkou.yaml"];
 
 /// # Errors
 /// The cluster or its registry does not show something, or a file cannot be written.
-pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
+pub async fn run(ui: &mut Ui, session: &Session, args: Args) -> CliResult {
     let (everything, all) = (!args.scope.is_given(), || -> Option<Names> { Some(Box::new(|_| true)) });
     let scope = if everything {
         Scope {
@@ -77,10 +84,7 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
             path.display()
         )));
     }
-    let target = args
-        .server
-        .choose(ui)?
-        .open_for_admin(ui, &ui.session(), Access::Read)?;
+    let target = session.choose(ui)?.open_for_admin(ui, session, Access::Read)?;
     let admin = target.admin(ui).await?;
     let Export {
         topics,

@@ -1,10 +1,11 @@
 //! `kt log`: the changes that were made from this machine.
 
 use kt_frame::args::tool::Purpose;
+use kt_frame::cluster::Session;
 use kt_frame::cluster::changes::{self, JOURNAL_VARIABLE};
-use kt_frame::definition::{Command, Standalone};
+use kt_frame::definition::{Command, Effect, Runtime, Verb};
+use kt_frame::ui::edits;
 use kt_frame::ui::table::{self, Shape, Sheet};
-use kt_frame::ui::{OutputArgs, edits};
 use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::journal::{Journal, Recorded};
 use kt_ops::rows;
@@ -16,12 +17,22 @@ pub(crate) static COMMAND: Command = Command {
     purpose: Purpose::Cluster,
     examples: &[("kt log", "List the changes")],
     shapes: &[&ENTRIES],
-    ..Command::standalone::<Args>()
+    effect: Effect::Other,
+    ..Command::of::<Args>()
 };
 
-impl Standalone for Args {
-    fn run(self, ui: &mut Ui) -> CliResult {
-        run(ui, &self)
+impl Verb for Args {
+    type Request = Self;
+
+    const CONNECTS: bool = false;
+    const RUNTIME: Runtime = Runtime::None;
+
+    fn request(self, _: &Ui) -> CliResult<Self> {
+        Ok(self)
+    }
+
+    async fn run(ui: &mut Ui, _: &Session, args: Self) -> CliResult {
+        run(ui, &args)
     }
 }
 
@@ -32,8 +43,6 @@ pub struct Args {
     /// List only this many of the latest changes.
     #[arg(long, short = 'n', value_name = "N", conflicts_with = "id")]
     last: Option<usize>,
-    #[command(flatten)]
-    output: OutputArgs,
 }
 
 pub static ENTRIES: Shape = Shape {
@@ -70,7 +79,6 @@ pub(super) fn recorded(journal: &Journal, id: u64) -> CliResult<Recorded> {
 /// # Errors
 /// The journal cannot be read, or has no such entry.
 pub fn run(ui: &mut Ui, args: &Args) -> CliResult {
-    args.output.apply(ui)?;
     let journal = require(changes::journal()?)?;
     if let Some(id) = args.id {
         return edits::print_recorded(ui, recorded(&journal, id)?.entry.edits);

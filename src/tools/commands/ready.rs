@@ -14,13 +14,13 @@ use kt_client::probe::{Finding, Servers};
 use kt_client::produce::OutgoingRecord;
 use kt_client::{ApiError, ConnectConfig, wording};
 use kt_formats::TopicPartition;
+use kt_frame::args::kind::OptionKind;
 use kt_frame::args::time::parse_duration;
 use kt_frame::args::tool::Purpose;
 use kt_frame::cluster::connect_deadline::{self, MAX_LIMIT};
-use kt_frame::cluster::{Access, ServerArgs, Target};
-use kt_frame::definition::{self, Command, Standalone};
+use kt_frame::cluster::{Access, Session, Target};
+use kt_frame::definition::{Command, Effect, Verb};
 use kt_frame::process::shutdown::{self, ShutdownSignal};
-use kt_frame::ui::OutputArgs;
 use kt_frame::ui::count;
 use kt_frame::ui::progress::Work;
 use kt_frame::ui::table::{self, Shape, Sheet};
@@ -37,30 +37,26 @@ pub(crate) static COMMAND: Command = Command {
     ],
     shapes: &[&READY],
     exit_codes: ["The cluster is up.", "It was not up in time."],
-    ..Command::standalone::<CommandLine>()
+    effect: Effect::Other,
+    ..Command::of::<Args>()
 };
 
-#[derive(Debug, clap::Args)]
-struct CommandLine {
-    #[command(flatten)]
-    args: Args,
-    #[command(flatten)]
-    output: OutputArgs,
-}
+impl Verb for Args {
+    type Request = Self;
 
-impl Standalone for CommandLine {
-    fn run(self, ui: &mut Ui) -> CliResult {
-        self.output.apply(ui)?;
-        definition::run_to_end(run(ui, self.args))
+    fn request(self, _: &Ui) -> CliResult<Self> {
+        Ok(self)
+    }
+
+    async fn run(ui: &mut Ui, session: &Session, args: Self) -> CliResult {
+        run(ui, session, args).await
     }
 }
 
 #[derive(Debug, clap::Args)]
 pub struct Args {
-    #[command(flatten)]
-    server: ServerArgs,
     /// How long to wait for the cluster, e.g. 30s or 2m. --wait means the same.
-    #[arg(long, value_name = "DURATION", default_value = "30s", value_parser = parse_duration)]
+    #[arg(long, value_name = "DURATION", add = OptionKind::Duration, default_value = "30s", value_parser = parse_duration)]
     timeout: Duration,
     /// Number of brokers to wait for.
     #[arg(long, value_name = "N", default_value_t = 1)]
@@ -83,22 +79,22 @@ pub static READY: Shape = Shape {
 ///
 /// # Errors
 /// The cluster is not ready in time, or a request failed. The text says what each server answered.
-pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
+pub async fn run(ui: &mut Ui, session: &Session, args: Args) -> CliResult {
     let started = Instant::now();
-    let choice = args.server.choose(ui)?.observing();
+    let choice = session.choose(ui)?.observing();
     let deadline = started + connect_deadline::given(&ui.common)?.unwrap_or(args.timeout.min(MAX_LIMIT));
     let failed = |why: &str| {
         let seconds = started.elapsed().as_secs_f64();
         CliError::failed(format!("not ready after {seconds:.1} s: {why}"))
     };
     let servers = choice.servers()?;
-    let target = choice.clone().waiting_by_itself().open(ui, Access::Read)?;
+    let target = choice.clone().waiting_by_itself().open(ui, session, Access::Read)?;
     let spinner = ui.progress(Work::Waiting("waiting for the cluster"));
     let brokers = wait_for_brokers(ui, &servers, &target, args.brokers, deadline)
         .await
         .map_err(|why| failed(&why))?;
     if args.round_trip {
-        let target = choice.open(ui, Access::Change)?;
+        let target = choice.open(ui, session, Access::Change)?;
         round_trip(
             &target.connect,
             target.bootstrap_servers(),

@@ -2,9 +2,8 @@
 
 use kt_frame::args::opts::WAIT;
 use kt_frame::args::tool::Purpose;
-use kt_frame::cluster::{Access, ServerArgs};
-use kt_frame::definition::{self, Command, Effect, Standalone};
-use kt_frame::process::runtime;
+use kt_frame::cluster::{Access, Session};
+use kt_frame::definition::{self, Command, Effect, Runtime, Verb};
 use kt_frame::server::{LogArgs, StopCondition};
 use kt_frame::{CliError, CliResult, Ui};
 use kt_schemas::registry::{Level, Registry, RegistryOptions};
@@ -20,12 +19,21 @@ pub(crate) static COMMAND: Command = Command {
     examples: &[("kt schema-registry --port 8081", "Serve the schemas of a cluster")],
     exit_codes: definition::SERVER_EXIT_CODES,
     effect: Effect::Exclusive,
-    ..Command::standalone::<Args>()
+    ..Command::of::<Args>()
 };
 
-impl Standalone for Args {
-    fn run(self, ui: &mut Ui) -> CliResult {
-        runtime::block_on_all(run(ui, self))?
+impl Verb for Args {
+    type Request = Self;
+
+    const HAS_FORMATS: bool = false;
+    const RUNTIME: Runtime = Runtime::AllThreads;
+
+    fn request(self, _: &Ui) -> CliResult<Self> {
+        Ok(self)
+    }
+
+    async fn run(ui: &mut Ui, session: &Session, args: Self) -> CliResult {
+        run(ui, session, args).await
     }
 }
 
@@ -45,8 +53,6 @@ pub struct Args {
     #[arg(long, value_name = "LEVEL", default_value = "BACKWARD")]
     level: Level,
     #[command(flatten)]
-    server: ServerArgs,
-    #[command(flatten)]
     log: LogArgs,
 }
 
@@ -54,14 +60,14 @@ pub struct Args {
 ///
 /// # Errors
 /// The address is taken, the cluster does not answer, or its topic would lose schemas.
-pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
+pub async fn run(ui: &mut Ui, session: &Session, args: Args) -> CliResult {
     args.log.install()?;
     let mut stop_condition = StopCondition::new(false)?;
-    let mut choice = args.server.choose(ui)?;
+    let mut choice = session.choose(ui)?;
     if !ui.common.has(WAIT) {
         choice = choice.waiting_by_itself();
     }
-    let target = choice.open(ui, Access::Change)?;
+    let target = choice.open(ui, session, Access::Change)?;
     let options = RegistryOptions {
         host: args.host,
         port: args.port,

@@ -5,9 +5,9 @@ use kt_client::rest;
 use kt_client::wording::brief;
 use kt_frame::args::tool::Purpose;
 use kt_frame::cluster::workers::{self, Connect};
-use kt_frame::cluster::{Access, Choice, ServerArgs, Source};
-use kt_frame::definition::{self, Command, Effect, Standalone};
-use kt_frame::ui::{OutputArgs, count, edits};
+use kt_frame::cluster::{Access, Choice, ServerArgs, Session, Source};
+use kt_frame::definition::{Command, Effect, Verb};
+use kt_frame::ui::{count, edits};
 use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::connect;
 use kt_ops::identity::{Identity, Kinship};
@@ -35,12 +35,18 @@ pub(crate) static COMMAND: Command = Command {
     ],
     shapes: &[&kt_frame::ui::edits::EDITS],
     effect: Effect::Exclusive,
-    ..Command::standalone::<Args>()
+    ..Command::of::<Args>()
 };
 
-impl Standalone for Args {
-    fn run(self, ui: &mut Ui) -> CliResult {
-        definition::run_to_end(run(ui, self))
+impl Verb for Args {
+    type Request = Self;
+
+    fn request(self, _: &Ui) -> CliResult<Self> {
+        Ok(self)
+    }
+
+    async fn run(ui: &mut Ui, session: &Session, args: Self) -> CliResult {
+        run(ui, session, args).await
     }
 }
 
@@ -60,10 +66,9 @@ pub struct Args {
     /// The Connect workers, if they are no longer at the URL of the change, or if that URL contained the credentials.
     #[arg(long, value_name = "URL")]
     connect_url: Option<String>,
-    #[command(flatten)]
+    /// Those of the command line, or else those of the entry.
+    #[arg(skip)]
     server: ServerArgs,
-    #[command(flatten)]
-    output: OutputArgs,
 }
 
 /// The latest entry that is neither an undo nor undone, and fits.
@@ -108,7 +113,13 @@ struct Found {
 }
 
 /// Finds the entry and its cluster. Where nothing names a cluster, the entry does.
-async fn find(ui: &mut Ui, journal: &Journal, args: &mut Args, mut choice: Choice) -> CliResult<Found> {
+async fn find(
+    ui: &mut Ui,
+    session: &Session,
+    journal: &Journal,
+    args: &mut Args,
+    mut choice: Choice,
+) -> CliResult<Found> {
     let mut named = args.id.map(|id| log::recorded(journal, id)).transpose()?;
 
     // Workers may run on another cluster than that of their context.
@@ -131,7 +142,7 @@ async fn find(ui: &mut Ui, journal: &Journal, args: &mut Args, mut choice: Choic
         let needs_no_brokers = is_of_chosen_workers(entry) || (has_only_connectors(entry) && !args.server.is_given());
 
         check_open(ui, journal, entry, args)?;
-        choice = follow_origin(ui, args, entry, choice)?;
+        choice = follow_origin(ui, session, args, entry, choice)?;
         if needs_no_brokers {
             return Ok(Found {
                 recorded: recorded.clone(),
@@ -141,7 +152,7 @@ async fn find(ui: &mut Ui, journal: &Journal, args: &mut Args, mut choice: Choic
         }
     }
 
-    let reader = choice.clone().open(ui, Access::Read)?.admin(ui).await?;
+    let reader = choice.clone().open(ui, session, Access::Read)?.admin(ui).await?;
     let now = read_identity(&reader, journal, named.as_ref()).await?;
 
     let recorded = match named {
@@ -164,7 +175,7 @@ async fn find(ui: &mut Ui, journal: &Journal, args: &mut Args, mut choice: Choic
             let origin = &here.entry.origin;
             if !args.server.is_given() && origin.context.is_some() && origin.servers != choice.bootstrap_servers() {
                 args.id = Some(here.entry.id);
-                return Box::pin(find(ui, journal, args, choice)).await;
+                return Box::pin(find(ui, session, journal, args, choice)).await;
             }
             here
         }
@@ -183,7 +194,7 @@ async fn find(ui: &mut Ui, journal: &Journal, args: &mut Args, mut choice: Choic
 
     let mut reader = Some(reader);
     if has_only_connectors(entry) {
-        choice = follow_origin(ui, args, entry, choice)?;
+        choice = follow_origin(ui, session, args, entry, choice)?;
         reader = None;
     }
     Ok(Found {
@@ -208,13 +219,13 @@ async fn read_identity(admin: &Admin, journal: &Journal, named: Option<&Recorded
 }
 
 /// Connects as the change did, unless the command line names a cluster.
-fn follow_origin(ui: &mut Ui, args: &mut Args, entry: &Entry, chosen: Choice) -> CliResult<Choice> {
+fn follow_origin(ui: &mut Ui, session: &Session, args: &mut Args, entry: &Entry, chosen: Choice) -> CliResult<Choice> {
     if args.server.is_given() {
         return Ok(chosen);
     }
 
     args.server.default_to(&entry.origin);
-    args.server.choose(ui)
+    args.server.choose(ui, session)
 }
 
 /// Somebody who has just changed another cluster means that change, and not an older one on the default cluster.
@@ -325,11 +336,11 @@ fn check_open(ui: &Ui, journal: &Journal, entry: &Entry, args: &Args) -> CliResu
 
 /// # Errors
 /// There is nothing to undo, somebody has changed the same things since, or the cluster refuses.
-pub async fn run(ui: &mut Ui, mut args: Args) -> CliResult {
-    args.output.apply(ui)?;
-    ui.session().begin_change_with_rows(ui, args.dry_run);
+pub async fn run(ui: &mut Ui, session: &Session, mut args: Args) -> CliResult {
+    args.server = session.options().clone();
+    session.begin_change_with_rows(ui, args.dry_run);
 
-    let choice = args.server.choose(ui)?;
+    let choice = args.server.choose(ui, session)?;
     let journal = log::require(kt_frame::cluster::changes::journal_of([choice.bootstrap_servers()])?)?;
     let is_given = args.server.is_given();
 
@@ -337,7 +348,7 @@ pub async fn run(ui: &mut Ui, mut args: Args) -> CliResult {
         check_last_command(&journal, args.dry_run)?;
     }
 
-    let found = find(ui, &journal, &mut args, choice).await?;
+    let found = find(ui, session, &journal, &mut args, choice).await?;
     let mut connectors = plan_connectors(ui, &found, &args, is_given)?;
     let Found {
         recorded,
@@ -371,7 +382,7 @@ pub async fn run(ui: &mut Ui, mut args: Args) -> CliResult {
         ui.print_err(&format!("connected to that cluster at {}", choice.bootstrap_servers()))?;
     }
     if !ui.wants_data() || args.dry_run {
-        ui.announce(|ui| ui.session().print_edits(ui, &planned))?;
+        ui.announce(|ui| session.print_edits(ui, &planned))?;
     }
     if !undo.lost.is_empty() {
         ui.print_err(&format!("this cannot restore {}", brief(&undo.lost)))?;
@@ -403,13 +414,13 @@ pub async fn run(ui: &mut Ui, mut args: Args) -> CliResult {
         }
         return check_whole(entry, &undo.lost);
     }
-    ui.session().changes().mark_as_undo_of(entry.id);
-    ui.session().set_only_plans(true);
+    session.changes().mark_as_undo_of(entry.id);
+    session.set_only_plans(true);
     connectors
         .iter()
-        .try_for_each(|(connect, _)| connect.check_protection(ui))?;
+        .try_for_each(|(connect, _)| connect.check_protection(ui, session))?;
     let admin = match reader {
-        Some(_) => Some(choice.open(ui, Access::Change)?.admin(ui).await?),
+        Some(_) => Some(choice.open(ui, session, Access::Change)?.admin(ui).await?),
         None => None,
     };
     if planned.is_empty() {
@@ -457,7 +468,7 @@ pub async fn run(ui: &mut Ui, mut args: Args) -> CliResult {
         };
         for (connect, back) in &connectors {
             if !stages::has_failed(&done) {
-                done.extend(connect.apply(ui, admin.as_ref(), &back.steps, stage).await?);
+                done.extend(connect.apply(ui, session, admin.as_ref(), &back.steps, stage).await?);
             }
         }
         Ok(done)
@@ -473,7 +484,7 @@ pub async fn run(ui: &mut Ui, mut args: Args) -> CliResult {
             ..Pace::default()
         };
         if !course.is_empty() || mover::is_abandoned(admin, journal.dir()).await? {
-            moving::run(ui, admin, course.into_moves(), pace).await?;
+            moving::run(ui, session, admin, course.into_moves(), pace).await?;
         }
         done.extend(edits::planned(undo.move_edits));
     }
@@ -481,7 +492,7 @@ pub async fn run(ui: &mut Ui, mut args: Args) -> CliResult {
         mark(ui, &journal, entry)?;
     }
     if ui.wants_data() {
-        ui.announce(|ui| ui.session().print_edits(ui, &done))?;
+        ui.announce(|ui| session.print_edits(ui, &done))?;
     }
     end.and_then(|()| check_whole(entry, &undo.lost))
 }

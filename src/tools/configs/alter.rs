@@ -33,6 +33,7 @@ use crate::front::attend;
 
 pub(super) static COMMAND: Command = Command {
     name: "configs alter",
+    has_long_flag: true,
     about: "Set and delete configurations of topics, brokers, users or groups",
     examples: &[
         ("kt configs alter orders retention.ms=1d", "Keep records for a day"),

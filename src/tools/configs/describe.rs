@@ -25,6 +25,7 @@ use super::{for_each, older, quotas, resource, summary, validate_topic, with_tim
 
 pub(super) static COMMAND: Command = Command {
     name: "configs describe",
+    has_long_flag: true,
     about: "Show the configuration of topics, brokers, users or groups",
     examples: &[
         ("kt configs describe orders", "Show what is set for a topic"),

@@ -77,7 +77,7 @@ impl Client {
         }
 
         let props = properties_file::effective(props);
-        let target = choice.open_in(ui, session, Access::of_consumer(&props))?;
+        let target = choice.open(ui, session, Access::of_consumer(&props))?;
         target.typed.report_overridden(ui, &props)?;
 
         Ok(Self {

@@ -43,6 +43,7 @@ pub(crate) static COMMAND: Command = Command {
 #[command(mut_arg("isolation_level", |arg| {
     arg.help("read_committed, or read_uncommitted to see open and aborted transactions too.")
 }))]
+#[command(mut_arg("formatter_property", |arg| arg.alias("property")))]
 struct Args {
     #[command(flatten)]
     consuming: ConsumingArgs,

@@ -48,6 +48,8 @@ pub static RECORD: Shape = Shape {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use kt_lines::json_record::{ByteHeaders, parse, parse_line};
+    use kt_ops::records::json::write;
     use kt_ops::records::{Decoded, Received, Timestamp};
     use serde_json::{Value, json};
 

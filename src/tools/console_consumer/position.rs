@@ -5,8 +5,9 @@
 use std::str::FromStr;
 
 use indexmap::IndexSet;
+use kt_frame::args::kind::OptionKind;
 use kt_frame::args::names;
-use kt_frame::args::values::{self, InvalidValue};
+use kt_frame::args::values::{self, InvalidValue, Last};
 use kt_frame::records::reading::times;
 use kt_frame::{CliError, CliResult};
 use kt_ops::records::{Range, Times};
@@ -46,7 +47,7 @@ pub(crate) struct PositionArgs {
     /// Print the newest N records of all partitions together, or those of the last 10m.
     #[arg(short, long, value_name = "N|DURATION", value_parser = values::last)]
     #[arg(conflicts_with = "offset")]
-    last: Option<usize>,
+    last: Option<Last>,
     /// With --last N, print the newest N records of each partition.
     #[arg(long)]
     pub per_partition: bool,
@@ -68,10 +69,10 @@ pub(crate) struct PositionArgs {
     #[arg(conflicts_with_all = ["follow", "last", "group"])]
     until_offset: Option<i64>,
     /// Only records from this time on: ISO-8601, '2h ago', or ms since 1970.
-    #[arg(long, value_name = "TIME", value_parser = values::time_ms, allow_hyphen_values = true)]
+    #[arg(long, value_name = "TIME", add = OptionKind::Time, value_parser = values::time_ms, allow_hyphen_values = true)]
     from_time: Option<i64>,
     /// Only records before this time. Implies --stop-at-end.
-    #[arg(long, value_name = "TIME", value_parser = values::time_ms, allow_hyphen_values = true)]
+    #[arg(long, value_name = "TIME", add = OptionKind::Time, value_parser = values::time_ms, allow_hyphen_values = true)]
     until_time: Option<i64>,
 }
 
@@ -119,9 +120,10 @@ impl PositionArgs {
     }
 
     pub fn extent(&self, defaults: Defaults) -> CliResult<Extent> {
-        let times = times(self.from_time, self.until_time)?;
+        let times = times(Last::start_ms(self.last, self.from_time)?, self.until_time)?;
+        let newest = self.last.and_then(Last::records);
 
-        if self.per_partition && self.last.is_none() && !matches!(self.offset, Some(Offset::BeforeEnd(_))) {
+        if self.per_partition && newest.is_none() && !matches!(self.offset, Some(Offset::BeforeEnd(_))) {
             return Err(CliError::usage("--per-partition needs --last with a number of records"));
         }
 
@@ -132,7 +134,7 @@ impl PositionArgs {
             None => defaults.start(),
         };
 
-        if let Some(count) = self.last {
+        if let Some(count) = newest {
             return Ok(Extent::Last {
                 count,
                 times,
@@ -144,7 +146,7 @@ impl PositionArgs {
             (Some(_), _) if self.stop_at_end => Ok(Extent::Backlog),
             // A member starts at the group's offsets, or as `auto.offset.reset` says.
             (Some(_), _) => Ok(Extent::Live(start)),
-            (None, Defaults::NewRecords) if !self.has_end() && self.from_time.is_none() => Ok(Extent::Live(start)),
+            (None, Defaults::NewRecords) if !self.has_end() && times.from.is_none() => Ok(Extent::Live(start)),
             (None, Defaults::NewRecords) if self.offset == Some(Offset::From(Start::Latest)) && self.has_end() => {
                 self.newest_by_offset(0, times, false)
             }
@@ -158,7 +160,9 @@ impl PositionArgs {
     }
 
     fn has_end(&self) -> bool {
-        self.stop_at_end || self.until_time.is_some() || self.until_offset.is_some()
+        let ends_now = self.last.is_some() && !self.follow;
+
+        ends_now || self.stop_at_end || self.until_time.is_some() || self.until_offset.is_some()
     }
 
     /// The extent for an `--offset` that counts back from the end.

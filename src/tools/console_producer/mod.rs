@@ -179,7 +179,7 @@ pub(crate) async fn connect_and_run(
     }
 
     let choice = choice.also_reading(|key| request.tuning.reads(key));
-    let target = choice.open_in(ui, session, Access::Change)?;
+    let target = choice.open(ui, session, Access::Change)?;
     run(ui, &target, request).await
 }
 

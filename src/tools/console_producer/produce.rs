@@ -32,6 +32,7 @@ pub(crate) static COMMAND: Command = Command {
 const LINGER_MS: i64 = 20;
 
 #[derive(Debug, clap::Args)]
+#[command(mut_arg("reader_property", |arg| arg.alias("property")))]
 struct Args {
     #[command(flatten)]
     producing: ProducingArgs,

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use clap::{ArgGroup, Args};
 use kt_client::admin::{Admin, GroupState, GroupType};
+use kt_frame::args::kind::OptionKind;
 use kt_frame::args::names;
 use kt_frame::args::time::{java_date_time, parse_duration, parse_time};
 use kt_frame::args::values::InvalidValue;
@@ -63,6 +64,7 @@ struct Filters {
     of_type: Option<List<GroupType>>,
     /// Only the groups with an offset or an assignment in this topic. Repeatable.
     #[arg(long, value_name = "TOPIC", value_parser = parse_topic)]
+    #[arg(add = OptionKind::Resource)]
     of_topic: Vec<String>,
 }
 
@@ -141,6 +143,7 @@ impl GroupNames {
 pub(super) struct WaitInactive {
     /// First wait up to this long (60s) until the members have left.
     #[arg(long, value_name = "DURATION", num_args = 0..=1, default_missing_value = "60s", value_parser = parse_duration)]
+    #[arg(add = OptionKind::Duration)]
     wait_inactive: Option<Duration>,
 }
 
@@ -447,10 +450,11 @@ struct ScenarioArgs {
     #[arg(long, help_heading = NEW_OFFSETS)]
     to_latest: bool,
     /// A time or timestamp, such as 2026-11-21T09:00:00Z or '1h ago'.
-    #[arg(long, value_name = "TIME", value_parser = check_time, help_heading = NEW_OFFSETS)]
+    #[arg(long, value_name = "TIME", add = OptionKind::Time, value_parser = check_time, help_heading = NEW_OFFSETS)]
     to_datetime: Option<String>,
     /// This long ago, such as 10m or PT2H.
     #[arg(long, value_name = "DURATION", value_parser = parse_duration, help_heading = NEW_OFFSETS)]
+    #[arg(add = OptionKind::Duration)]
     by_duration: Option<Duration>,
     /// This offset.
     #[arg(long, value_name = "OFFSET", allow_negative_numbers = true, help_heading = NEW_OFFSETS)]

@@ -9,7 +9,7 @@ use kt_formats::wire::ErrorCode;
 use kt_formats::{TopicPartition, printable};
 use kt_frame::args::argv::quote_without_secrets;
 use kt_frame::args::opts::PROPERTY;
-use kt_frame::cluster::{Access, Choice};
+use kt_frame::cluster::{Access, Choice, Session};
 use kt_frame::records::reading::{self, Clients};
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Ui};
@@ -60,12 +60,12 @@ const SHOWN_PER_CAUSE: usize = 5;
 const MAX_RECORD_CHARS: usize = 1000;
 
 #[boxed(?Send)]
-pub(crate) async fn run(ui: &mut Ui, choice: Choice, request: &ExplainGroup) -> CliResult {
+pub(crate) async fn run(ui: &mut Ui, session: &Session, choice: Choice, request: &ExplainGroup) -> CliResult {
     let group = request.group.as_str();
     let choice = choice.observing();
     let connect = choice.connect_config().clone();
     let selection = reading::selection(ui, &Default::default(), choice.props())?;
-    let clients = Clients::open(ui, choice, Access::Read).await?;
+    let clients = Clients::open(ui, session, choice, Access::Read).await?;
 
     let watching = explain::explain_with(&clients.admin, &connect, group, request.observation, &request.ignored);
     let explanation = match ui.waiting("watching the group", watching).await {

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::num::ParseIntError;
 
 use clap::ArgGroup;
+use kt_frame::args::kind::OptionKind;
 use kt_frame::args::time::describe_time;
 use kt_frame::args::tool::Purpose;
 use kt_frame::cluster::Session;
@@ -50,7 +51,7 @@ pub(crate) struct Args {
     #[arg(long, value_name = "OFFSET", allow_negative_numbers = true)]
     before_offset: Option<i64>,
     /// Delete what is older than this time, up to the first record that is not: 2026-11-21T09:00:00Z, '2h ago'.
-    #[arg(long, value_name = "TIME")]
+    #[arg(long, value_name = "TIME", add = OptionKind::Time)]
     before_time: Option<String>,
     /// Only these partitions, instead of all.
     #[arg(short, long, value_name = "N,...", value_delimiter = ',', value_parser = parse_partition)]

@@ -1,6 +1,7 @@
 //! `kafka-delete-records.sh`: deletes the records before an offset (Kafka: `DeleteRecordsCommand`, KIP-107).
 
 use kt_frame::args::tool::{Line, Purpose};
+use kt_frame::cluster::Session;
 use kt_frame::cluster::{Access, Target};
 use kt_frame::{CliError, CliResult, Opt, Tool, Ui};
 
@@ -31,12 +32,12 @@ kt_frame::options! {
     VERSION = Opt::flag("version").help("Print Kafka's version."),
 }
 
-async fn run(ui: &mut Ui, line: Line) -> CliResult {
+async fn run(ui: &mut Ui, session: &Session, line: Line) -> CliResult {
     let options = &line.options;
     options.require(&[opt::BOOTSTRAP_SERVER, opt::OFFSET_JSON_FILE])?;
 
     // Kafka creates the client before it reads the file, so an error in the properties comes first.
-    let target = Target::open(ui, options, Access::Change)?;
+    let target = Target::open(ui, session, options, Access::Change)?;
     let admin = target.admin(ui).await?;
 
     let path = options.value(opt::OFFSET_JSON_FILE)?.unwrap_or_default();

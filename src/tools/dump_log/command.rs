@@ -9,8 +9,10 @@ use clap::ArgGroup;
 use kt_dump_log::salvage::Extras;
 use kt_dump_log::{Decoder, Options, Plain, Selection};
 use kt_frame::args::byte_size;
+use kt_frame::args::kind::OptionKind;
 use kt_frame::args::time::parse_time;
 use kt_frame::args::tool::Purpose;
+use kt_frame::args::values;
 use kt_frame::cluster::route::RouteArgs;
 use kt_frame::cluster::{Choice, ConnectionOptions, Session};
 use kt_frame::definition::{Command, Effect, Verb};
@@ -57,7 +59,7 @@ struct Args {
     #[arg(value_name = "FILE")]
     paths: Vec<String>,
     /// The same, separated by commas.
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", num_args = 1..)]
     files: Vec<String>,
     /// Show each record with its key and value. Every decoder and format implies this.
     #[arg(long)]
@@ -105,10 +107,14 @@ struct Args {
     )]
     to_offset: Option<i64>,
     /// Skip records before this time: 2026-11-21T09:00:00Z, '2h ago'.
-    #[arg(long, value_name = "TIME", help_heading = "Selection")]
+    #[arg(long, value_name = "TIME", add = OptionKind::Time, help_heading = "Selection")]
     from_time: Option<String>,
+    /// Only the records of the last 10m.
+    #[arg(long, value_name = "DURATION", add = OptionKind::Duration, value_parser = values::duration, hide = true)]
+    #[arg(conflicts_with_all = ["from_time", "verify"])]
+    last: Option<std::time::Duration>,
     /// Skip records at or after this time.
-    #[arg(long, value_name = "TIME", help_heading = "Selection")]
+    #[arg(long, value_name = "TIME", add = OptionKind::Time, help_heading = "Selection")]
     to_time: Option<String>,
     /// Search, like grep. Only records that match: 'key=a', 'value~^err', 'header.trace!=x'. If repeated, all must match.
     #[arg(long, value_name = "CONDITION", help_heading = "Selection")]
@@ -180,13 +186,20 @@ struct RegistryArgs {
     route: RouteArgs,
 }
 
+/// A dump that still lacks its decoder, because only the session knows the schema registry.
+struct Request {
+    dump: DumpLog,
+    formats: Formats,
+    registry: RegistryArgs,
+}
+
 impl Verb for Args {
-    type Request = DumpLog;
+    type Request = Request;
 
     const CONNECTS: bool = false;
     const JQ_FORMAT: Format = Format::Jsonl;
 
-    fn request(mut self, ui: &Ui) -> CliResult<DumpLog> {
+    fn request(mut self, ui: &Ui) -> CliResult<Request> {
         self.warn_of_unused(ui)?;
 
         self.filter.extend(self.key.as_ref().map(|key| format!("key={key}")));
@@ -205,12 +218,12 @@ impl Verb for Args {
             has_match: false.into(),
             offsets: bounds(self.from_offset, self.to_offset),
             times: bounds(
-                time_ms(self.from_time.as_deref(), now)?,
+                time_ms(self.from_time.as_deref(), now)?.or(self.last.map(values::time_ago_ms)),
                 time_ms(self.to_time.as_deref(), now)?,
             ),
             producer_id: self.producer_id,
             filters: filters.collect::<CliResult<_>>()?,
-            schemas: self.registry.decoder(ui, &formats)?,
+            schemas: None,
         };
 
         let options = Options {
@@ -228,15 +241,24 @@ impl Verb for Args {
         };
 
         let listed = self.files.iter().flat_map(|list| kt_dump_log::split_commas(list));
-        Ok(DumpLog {
+        let dump = DumpLog {
             paths: Paths::Checked(listed.chain(self.paths).collect()),
             action,
             options,
+        };
+
+        Ok(Request {
+            dump,
+            formats,
+            registry: self.registry,
         })
     }
 
-    async fn run(ui: &mut Ui, _: &Session, request: DumpLog) -> CliResult {
-        dump_log::run(ui, request)
+    async fn run(ui: &mut Ui, session: &Session, mut request: Request) -> CliResult {
+        let selection = Arc::get_mut(&mut request.dump.options.selection).expect("nothing shares it yet");
+        selection.schemas = request.registry.decoder(ui, session, &request.formats)?;
+
+        dump_log::run(ui, request.dump)
     }
 }
 
@@ -322,7 +344,7 @@ impl DecoderArgs {
 
 impl RegistryArgs {
     /// Returns `None` if keys and values are left as they are.
-    fn decoder(&self, ui: &Ui, formats: &Formats) -> CliResult<Option<Box<dyn records::Decoder>>> {
+    fn decoder(&self, ui: &Ui, session: &Session, formats: &Formats) -> CliResult<Option<Box<dyn records::Decoder>>> {
         if !formats.has_any() {
             return Ok(None);
         }
@@ -331,7 +353,7 @@ impl RegistryArgs {
             overrides: self.route.properties()?,
             ..ConnectionOptions::default()
         };
-        let choice = Choice::in_context(ui, &ui.session(), self.context.as_deref(), given)?;
+        let choice = Choice::in_context(ui, session, self.context.as_deref(), given)?;
         let setup = Setup {
             is_for_people: ui.out_is_for_people() && !ui.wants_data(),
             ..formats::setup(formats, choice.props())

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use kt_dump_log::{Decoder, Options, Plain, Selection};
 use kt_frame::args::tool::{Line, Purpose};
+use kt_frame::cluster::Session;
 use kt_frame::{CliResult, Opt, Parsed, Tool, Ui};
 
 use super::{Action, DumpLog, Paths, STRING_DECODER, UNBOUNDED};
@@ -68,7 +69,7 @@ const DECODERS: &[(&Opt, Decoder)] = &[
     (opt::SHARE_GROUP_STATE_DECODER, Decoder::ShareGroupState),
 ];
 
-async fn run(ui: &mut Ui, line: Line) -> CliResult {
+async fn run(ui: &mut Ui, _: &Session, line: Line) -> CliResult {
     let parsed = &line.options;
     parsed.require(&[opt::FILES])?;
 

@@ -47,6 +47,9 @@ fn fixtures() -> PathBuf {
 
 /// Runs the tool. If it fails, `err` ends with the error message.
 fn dump(invocation: Invocation, words: &[&str]) -> Outcome {
+    static PARTS: &[&kt_frame::parts::Part] = &[&crate::PART];
+    kt_frame::parts::install(PARTS);
+
     let (out, err) = (Sink::default(), Sink::default());
     let mut ui = Ui::with_streams(invocation, Box::new(out.clone()), Box::new(err.clone()));
     let words: Vec<String> = words.iter().map(|w| (*w).to_owned()).collect();
@@ -74,7 +77,7 @@ fn run_script(ui: &mut Ui, words: Vec<String>) -> CliResult {
         .build()
         .expect("a runtime");
 
-    runtime.block_on((TOOL.run)(ui, line))
+    runtime.block_on((TOOL.run)(ui, &kt_frame::cluster::Session::default(), line))
 }
 
 /// One run recorded from Kafka.

@@ -4,9 +4,10 @@ use std::path::{Path, PathBuf};
 
 use kt_frame::args::names;
 use kt_frame::args::tool::Purpose;
-use kt_frame::definition::{Command, Standalone};
+use kt_frame::cluster::Session;
+use kt_frame::definition::{Command, Effect, Runtime, Verb};
+use kt_frame::ui::Format;
 use kt_frame::ui::table::{self, Shape, Sheet};
-use kt_frame::ui::{Format, OutputArgs};
 use kt_frame::{CliError, CliResult, Ui};
 use kt_perf::comparison::{self, Row, Verdict};
 use kt_perf::report;
@@ -17,6 +18,7 @@ use super::verdict::{check_writable, write_report};
 
 pub(crate) static COMMAND: Command = Command {
     name: "perf-test compare",
+    is_listed_alone: true,
     about: "Compare two results of `kt perf-test ... -o json`.\n\n\
         Prints each figure of both results and the ratio B/A. For latencies and failures, lower is better; for \
         rates, higher. Of results with --repeat, it compares the medians, and a difference within their spread does \
@@ -31,7 +33,8 @@ pub(crate) static COMMAND: Command = Command {
         "The results were compared.",
         "One is worse than --fail-above allows, or cannot be read.",
     ],
-    ..Command::standalone::<Args>()
+    effect: Effect::Other,
+    ..Command::of::<Args>()
 };
 
 #[derive(Debug, clap::Args)]
@@ -45,16 +48,23 @@ struct Args {
     /// Fail if any figure of B is worse than that of A by more than this factor (1.1 or 10%).
     #[arg(long, value_name = "FACTOR", value_parser = super::values::factor)]
     fail_above: Option<f64>,
-    #[command(flatten)]
-    output: OutputArgs,
     /// Write an HTML page that overlays all results.
     #[arg(long, value_name = "FILE", value_parser = names::parse)]
     report: Option<String>,
 }
 
-impl Standalone for Args {
-    fn run(self, ui: &mut Ui) -> CliResult {
-        compare(ui, &self)
+impl Verb for Args {
+    type Request = Self;
+
+    const CONNECTS: bool = false;
+    const RUNTIME: Runtime = Runtime::None;
+
+    fn request(self, _: &Ui) -> CliResult<Self> {
+        Ok(self)
+    }
+
+    async fn run(ui: &mut Ui, _: &Session, args: Self) -> CliResult {
+        compare(ui, &args)
     }
 }
 
@@ -81,7 +91,6 @@ struct Saved {
 }
 
 fn compare(ui: &mut Ui, args: &Args) -> CliResult {
-    args.output.apply(ui)?;
     let page = args.report.as_deref();
     page.map(check_writable).transpose()?;
 

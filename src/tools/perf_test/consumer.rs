@@ -13,6 +13,7 @@ use kt_client::props::Properties;
 use kt_client::{ConnectConfig, topic_name};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
+use kt_frame::args::kind::OptionKind;
 use kt_frame::args::names;
 use kt_frame::args::time::parse_duration;
 use kt_frame::args::tool::Purpose;
@@ -42,6 +43,7 @@ use super::{
 
 pub(super) static COMMAND: Command = Command {
     name: "perf-test consumer",
+    is_listed_alone: true,
     about: "Measure how fast records can be read\n\n\
             Without --num-records or --duration, the test reads to the end of the topics.",
     purpose: Purpose::Performance,
@@ -77,7 +79,7 @@ struct Args {
     #[arg(long, value_name = "N", value_parser = values::clients)]
     clients: Option<u16>,
     /// Read for this long, such as 30s, or until --num-records.
-    #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
+    #[arg(long, value_name = "DURATION", add = OptionKind::Duration, value_parser = parse_duration)]
     duration: Option<Duration>,
     /// native (the default), which has the settings of Java's consumer, or librdkafka.
     #[arg(long, value_name = "NAME", hide_possible_values = true, help_heading = "Client")]
@@ -200,7 +202,7 @@ pub(crate) fn print_header(ui: &mut Ui, is_detailed: bool) -> CliResult {
 pub(crate) async fn run(ui: &mut Ui, session: &Session, cluster: Choice, request: ConsumerTest) -> CliResult {
     let access = Access::of_consumer(cluster.props());
     let cluster = cluster.also_reading(|key| request.library.has_own_property(key));
-    let target = cluster.open_in(ui, session, access)?;
+    let target = cluster.open(ui, session, access)?;
 
     // A made-up group would later count as a stopped consumer. Kafka's script leaves it.
     let cleans_up = request.group.is_none() && ui.dialect().has_safeguards();

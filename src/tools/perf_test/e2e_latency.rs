@@ -44,6 +44,7 @@ use super::{
 
 pub(super) static COMMAND: Command = Command {
     name: "perf-test e2e-latency",
+    is_listed_alone: true,
     about: "Measure the time from producer to consumer\n\n\
             The test sends one record at a time and reads it back.",
     purpose: Purpose::Performance,
@@ -221,7 +222,7 @@ pub(crate) struct LatencyTest {
 
 pub(crate) async fn run(ui: &mut Ui, session: &Session, cluster: Choice, request: LatencyTest) -> CliResult {
     let typed = cluster.overrides().clone();
-    let target = cluster.open_in(ui, session, Access::Change)?;
+    let target = cluster.open(ui, session, Access::Change)?;
 
     let mut props = producer_properties(ui, &target);
     let tuning = Tuning {

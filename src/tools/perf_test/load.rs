@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use kt_frame::args::kind::OptionKind;
 use kt_frame::args::time::parse_duration;
 use kt_frame::{CliError, CliResult};
 use kt_perf::keys::Keys;
@@ -15,7 +16,7 @@ use super::values;
 #[derive(Debug, clap::Args)]
 pub(crate) struct LoadArgs {
     /// The time to send for, such as 30s, or until --num-records.
-    #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
+    #[arg(long, value_name = "DURATION", add = OptionKind::Duration, value_parser = parse_duration)]
     pub duration: Option<Duration>,
     /// Number of concurrent producers, in parallel threads. They share the records and the rate.
     #[arg(long, alias = "producers", value_name = "N", value_parser = values::clients)]

@@ -38,6 +38,7 @@ use super::{
 
 pub(super) static COMMAND: Command = Command {
     name: "perf-test producer",
+    is_listed_alone: true,
     about: "Measure how fast records can be written",
     purpose: Purpose::Performance,
     examples: &[
@@ -58,6 +59,7 @@ pub(super) static COMMAND: Command = Command {
 
 #[derive(Debug, clap::Args)]
 #[command(group(ArgGroup::new("destination").required(true).args(["name", "topic"])))]
+#[command(mut_arg("command_property", |arg| arg.num_args(1..)))]
 struct Args {
     /// Topic to write to.
     #[arg(value_name = "TOPIC", value_parser = names::parse)]
@@ -97,7 +99,7 @@ struct Args {
     verdict: VerdictArgs,
 
     /// The deprecated name of --command-property.
-    #[arg(long, value_name = "KEY=VALUE", hide = true)]
+    #[arg(long, value_name = "KEY=VALUE", num_args = 1.., hide = true)]
     producer_props: Vec<String>,
     /// The deprecated name of --command-config.
     #[arg(
@@ -281,7 +283,7 @@ pub(crate) struct Workload {
 impl Workload {
     /// Opens the cluster, and adds the producer's properties.
     pub fn into_plan(self, ui: &Ui, session: &Session, cluster: Choice) -> CliResult<Plan> {
-        let target = cluster.open_in(ui, session, Access::Change)?;
+        let target = cluster.open(ui, session, Access::Change)?;
         let mut props = producer_properties(ui, &target);
         props.set_default("client.id", kt_perf::library::PRODUCER_ID);
 

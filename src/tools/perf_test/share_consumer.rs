@@ -32,6 +32,7 @@ use super::{
 
 pub(super) static COMMAND: Command = Command {
     name: "perf-test share-consumer",
+    is_listed_alone: true,
     about: "Measure how fast a share group reads\n\n\
             By default, the test reads 1000000 records.",
     purpose: Purpose::Performance,
@@ -136,7 +137,7 @@ pub(crate) fn print_header(ui: &mut Ui) -> CliResult {
 }
 
 pub(crate) async fn run(ui: &mut Ui, session: &Session, cluster: Choice, request: ShareConsumerTest) -> CliResult {
-    let target = cluster.open_in(ui, session, Access::Change)?;
+    let target = cluster.open(ui, session, Access::Change)?;
     let mut props = request.reading.properties(&target, Library::Native, "fetch.max.bytes");
     props.set("group.id", &request.group);
     props.set_default("client.id", kt_perf::library::SHARE_CONSUMER_ID);

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use kt_client::admin::Admin;
 use kt_formats::text::{self, json};
+use kt_frame::args::kind::OptionKind;
 use kt_frame::args::time::parse_duration;
 use kt_frame::cluster::{Access, ConnectionOptions, Session, Target};
 use kt_frame::{CliError, CliResult, Dialect, Ui};
@@ -43,7 +44,7 @@ pub(super) fn read_plan(path: &str) -> CliResult<Plan> {
 #[derive(Debug, clap::Args)]
 pub(super) struct Waiting {
     /// Wait for the moves, but fail after this time, such as 30m. Started moves continue.
-    #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
+    #[arg(long, value_name = "DURATION", add = OptionKind::Duration, value_parser = parse_duration)]
     pub wait_timeout: Option<Duration>,
 }
 

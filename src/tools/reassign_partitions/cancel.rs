@@ -27,6 +27,7 @@ use super::{connect, log_dirs, moving, terse, throttle, verify};
 
 pub(super) static COMMAND: Command = Command {
     name: "reassign-partitions cancel",
+    has_long_flag: true,
     about: "Stop running moves, and remove their throttles",
     examples: &[(
         "kt reassign-partitions cancel --all",
@@ -42,8 +43,9 @@ struct Args {
     /// Cancel the moves of these topics.
     #[arg(value_name = "TOPIC", group = "moves", value_delimiter = ',', value_parser = names::parse)]
     topics: Vec<String>,
-    /// What --topic becomes.
-    #[arg(long, value_name = "TOPIC", hide = true, group = "moves", value_delimiter = ',', value_parser = names::parse)]
+    /// The same as TOPIC.
+    #[arg(long = "topic", alias = "topics", value_name = "TOPIC", hide = true)]
+    #[arg(group = "moves", value_delimiter = ',', value_parser = names::parse)]
     of_topic: Vec<String>,
     /// Cancel all moves.
     #[arg(long, group = "moves")]
@@ -110,7 +112,7 @@ impl Verb for Args {
             control::check_cancel_over_controllers(&admin, &planned).await?;
             request.cancel.checks_first = false;
         }
-        run(ui, &admin, &request.cancel).await
+        run(ui, session, &admin, &request.cancel).await
     }
 }
 
@@ -146,7 +148,7 @@ pub(crate) struct CancelPlan {
 }
 
 #[boxed]
-pub(crate) async fn run(ui: &mut Ui, admin: &Admin, request: &CancelPlan) -> CliResult {
+pub(crate) async fn run(ui: &mut Ui, session: &Session, admin: &Admin, request: &CancelPlan) -> CliResult {
     let plan = match &request.moves {
         Selection::Plan(plan) => {
             if request.checks_first {
@@ -172,7 +174,7 @@ pub(crate) async fn run(ui: &mut Ui, admin: &Admin, request: &CancelPlan) -> Cli
     };
 
     if end.is_ok() && request.checks_first && !request.preserves_throttles {
-        end = clean_up_after_kill(ui, admin).await;
+        end = clean_up_after_kill(ui, session, admin).await;
     }
 
     match (ui.format(), end) {
@@ -183,13 +185,13 @@ pub(crate) async fn run(ui: &mut Ui, admin: &Admin, request: &CancelPlan) -> Cli
 }
 
 /// A killed run has saved the throttles from before it. They come back once nothing is moving.
-async fn clean_up_after_kill(ui: &mut Ui, admin: &Admin) -> CliResult {
-    if ui.session().is_dry_run() || !moving::has_left_overs(admin).await? || !survey::moving(admin).await?.is_empty() {
+async fn clean_up_after_kill(ui: &mut Ui, session: &Session, admin: &Admin) -> CliResult {
+    if session.is_dry_run() || !moving::has_left_overs(admin).await? || !survey::moving(admin).await?.is_empty() {
         return Ok(());
     }
 
     ui.print_err("restoring the throttles from before a run that was killed")?;
-    moving::run(ui, admin, Vec::new(), Pace::default()).await
+    moving::run(ui, session, admin, Vec::new(), Pace::default()).await
 }
 
 /// The plan that the chosen running moves follow.

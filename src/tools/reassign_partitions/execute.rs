@@ -32,6 +32,7 @@ use super::{command_failed, log_dirs, terse};
 
 pub(super) static COMMAND: Command = Command {
     name: "reassign-partitions execute",
+    has_long_flag: true,
     about: "Start the moves of a plan\n\n\
             With --wait and no value, it moves in phases, waits for the end, and restores the throttles.",
     examples: &[(

@@ -23,6 +23,7 @@ use super::plan_format::{self, ReplicaKey, parse_topics};
 
 pub(super) static COMMAND: Command = Command {
     name: "reassign-partitions generate",
+    has_long_flag: true,
     about: "Propose a plan that moves topics to some brokers, as Kafka does\n\n\
             It ignores where the replicas are now. 'kt reassign-partitions plan' moves less data.",
     examples: &[(

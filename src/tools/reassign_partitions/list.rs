@@ -16,6 +16,7 @@ use super::{connect, moving};
 
 pub(super) static COMMAND: Command = Command {
     name: "reassign-partitions list",
+    has_long_flag: true,
     about: "Show the partitions that are moving, with their progress",
     examples: &[(
         "kt reassign-partitions list",

@@ -27,8 +27,9 @@ struct Args {
     /// The topic, or TOPIC:PARTITION.
     #[arg(value_name = "TOPIC", value_parser = names::parse, required_unless_present = "of_topic")]
     topic: Option<String>,
-    /// What --topic becomes.
-    #[arg(long, value_name = "TOPIC", hide = true, value_parser = names::parse, conflicts_with = "topic")]
+    /// The same as TOPIC.
+    #[arg(long = "topic", alias = "topics", value_name = "TOPIC", hide = true)]
+    #[arg(value_parser = names::parse, conflicts_with = "topic")]
     of_topic: Option<String>,
     /// The partition.
     #[arg(short, long, value_name = "N")]

@@ -78,10 +78,10 @@ pub(crate) async fn has_left_overs(admin: &Admin) -> CliResult<bool> {
 ///
 /// # Errors
 /// Not all were made, or not everything was cleaned up. The message says how to go on.
-pub async fn run(ui: &mut Ui, admin: &Admin, moves: Vec<Move>, pace: Pace) -> CliResult {
+pub async fn run(ui: &mut Ui, session: &Session, admin: &Admin, moves: Vec<Move>, pace: Pace) -> CliResult {
     harms::check_min_isr(admin, &moves, ui.consent()).await?;
 
-    reach(ui, &ui.session(), admin, moves, &Options::at(pace)).await
+    reach(ui, session, admin, moves, &Options::at(pace)).await
 }
 
 /// Makes the moves, with progress on stderr. Without any, it still cleans up after a run that has crashed.

@@ -19,6 +19,7 @@ use kt_ops::topics::TopicFilter;
 
 pub(super) static COMMAND: Command = Command {
     name: "reassign-partitions plan",
+    is_listed_alone: true,
     about: "Drain, add, replace or balance brokers with few moves\n\n\
             With --execute and --wait without a value, it moves in phases, waits for the end, and restores the throttles.",
     examples: &[

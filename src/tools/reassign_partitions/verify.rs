@@ -23,6 +23,7 @@ use super::{moving, throttle};
 
 pub(super) static COMMAND: Command = Command {
     name: "reassign-partitions verify",
+    has_long_flag: true,
     about: "Show the status and progress of a plan, and remove the throttles once it is complete",
     examples: &[(
         "kt reassign-partitions verify --reassignment-json-file FILE",

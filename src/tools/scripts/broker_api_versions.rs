@@ -12,7 +12,7 @@ use kt_client::net::route::Route;
 use kt_client::{AdminError, ClientConfig};
 use kt_formats::wire::api::VersionRange;
 use kt_frame::args::tool::{Line, Purpose};
-use kt_frame::cluster::{Access, Target, warn_unused};
+use kt_frame::cluster::{Access, Session, Target, warn_unused};
 use kt_frame::ui::Format;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Opt, Tool, Ui, runs};
@@ -174,10 +174,10 @@ static APIS: &[Api] = &[
     api(94, "UnregisterController", 0, 0, true),
 ];
 
-async fn run(ui: &mut Ui, line: Line) -> CliResult {
+async fn run(ui: &mut Ui, session: &Session, line: Line) -> CliResult {
     let p = &line.options;
     p.require(&[opt::BOOTSTRAP_SERVER])?;
-    let target = Target::open(ui, p, Access::Read)?;
+    let target = Target::open(ui, session, p, Access::Read)?;
     if target.bootstrap_servers().trim().is_empty() {
         return Err(CliError::failed(
             "Configuration 'bootstrap.servers' must not be empty. Valid values include: any non-empty value",

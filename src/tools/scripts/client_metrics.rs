@@ -16,7 +16,7 @@ use kt_client::admin::{
 };
 use kt_formats::internal_topic::uuid_text;
 use kt_frame::args::tool::{Line, Purpose};
-use kt_frame::cluster::{Target, log_client_error};
+use kt_frame::cluster::{Session, Target, log_client_error};
 use kt_frame::ui::Format;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Opt, Parsed, Tool, Ui};
@@ -34,8 +34,12 @@ pub static TOOL: Tool = Tool {
     run: kt_frame::runs!(run),
     summary: "Choose which metrics clients send to the brokers",
     purpose: Purpose::Cluster,
+    scopes: &[
+        (&["generate-name", "interval", "match", "metrics"], &["alter"]),
+        (&["name"], &["alter", "delete", "describe"]),
+    ],
     verbs: &[opt::LIST, opt::DESCRIBE, opt::ALTER, opt::DELETE],
-    subject: Some(opt::NAME),
+    subjects: &[opt::NAME],
     examples: &[
         (
             "kt client-metrics alter producers --metrics org.apache.kafka.producer. --interval 60000",
@@ -95,13 +99,11 @@ const CLASS: &str = "org.apache.kafka.tools.ClientMetricsCommand";
 /// How long Kafka's tool waits for each request, regardless of the client's timeouts.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
-async fn run(ui: &mut Ui, line: Line) -> CliResult {
+async fn run(ui: &mut Ui, session: &Session, line: Line) -> CliResult {
     let p = &line.options;
     check(p)?;
-    let access = ui
-        .session()
-        .begin_action(ui, p.has(opt::ALTER) || p.has(opt::DELETE), p.has(opt::DRY_RUN));
-    let target = Target::open(ui, p, access)?;
+    let access = session.begin_action(ui, p.has(opt::ALTER) || p.has(opt::DELETE), p.has(opt::DRY_RUN));
+    let target = Target::open(ui, session, p, access)?;
     let end = act(ui, p, &target).await;
     if let Err(CliError::Exception(e) | CliError::Request(e)) = &end {
         log_client_error(ui, &target.connect, e)?;

@@ -9,7 +9,7 @@ use kt_formats::wire::ErrorCode;
 use kt_frame::args::argparse::{Command, Invoked, Number, Program, Spec};
 use kt_frame::args::opts;
 use kt_frame::args::tool::{Grammar, Line, Purpose};
-use kt_frame::cluster::{Target, report_request};
+use kt_frame::cluster::{Session, Target, report_request};
 use kt_frame::ui::Format;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Opt, Tool, Ui};
@@ -215,15 +215,15 @@ static ENDPOINTS: Shape = Shape {
     ],
 };
 
-async fn run(ui: &mut Ui, line: Line) -> CliResult {
+async fn run(ui: &mut Ui, session: &Session, line: Line) -> CliResult {
     let mut invoked = PROGRAM.read(ui, &line)?;
     read_old_config(ui, &mut invoked)?;
-    let access = ui.session().begin_action(
+    let access = session.begin_action(
         ui,
         invoked.command.starts_with("unregister"),
         invoked.options.has(kt_frame::args::opts::DRY_RUN),
     );
-    let target = Target::open_over_controllers(ui, &invoked.connection, access)?;
+    let target = Target::open_over_controllers(ui, session, &invoked.connection, access)?;
     let admin = target.admin(ui).await?;
     let id = invoked.options.number(opt::ID).unwrap_or_default();
     let end = match invoked.command {

@@ -9,6 +9,7 @@ use std::time::Duration;
 use kt_client::share::{AcknowledgeType, ShareBatch, ShareConsumer, ShareSettings};
 use kt_client::{ApiError, ConnectConfig};
 use kt_frame::args::tool::{Line, Purpose, Tool};
+use kt_frame::cluster::Session;
 use kt_frame::process::shutdown::{self, ShutdownSignal};
 use kt_frame::{CliError, CliResult, Opt, Parsed, Ui, runs};
 use kt_ops::records::Record;
@@ -27,7 +28,7 @@ pub static TOOL: Tool = Tool {
     run: runs!(run),
     summary: "Read records as a member of a share group",
     purpose: Purpose::Records,
-    subject: Some(opt::TOPIC),
+    subjects: &[opt::TOPIC],
     examples: &[
         (
             "kt console-share-consumer orders --group packing --timeout-ms 2000",
@@ -82,18 +83,18 @@ enum End {
     Fatal(CliError),
 }
 
-async fn run(ui: &mut Ui, line: Line) -> CliResult {
+async fn run(ui: &mut Ui, session: &Session, line: Line) -> CliResult {
     ui.stop_at_closed_pipe();
 
     let opts = &line.options;
     check(opts)?;
-    let connect = connect_config(ui, opts)?;
+    let connect = connect_config(ui, session, opts)?;
     let printing = Printing {
         deserializes_like_kafka: ui.dialect().keeps_quirks(),
         suggests_registry: ui.dialect().has_extensions(),
         ..printing(ui, opts, None)?
     };
-    let mut session = Session {
+    let mut reading = Reading {
         printer: Printer::new(ui, printing, &connect.props)?,
         kind: match (opts.has(opt::REJECT), opts.has(opt::RELEASE)) {
             (true, _) => AcknowledgeType::Reject,
@@ -118,19 +119,19 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     };
     let end = match opts.parsed::<i32>(opt::MAX_MESSAGES) {
         Ok(max) => {
-            session.max = max.filter(|n| *n != -1).map(|n| u64::try_from(n).unwrap_or(0));
-            session.receive(ui, consumer, &mut signal, timeout).await
+            reading.max = max.filter(|n| *n != -1).map(|n| u64::try_from(n).unwrap_or(0));
+            reading.receive(ui, consumer, &mut signal, timeout).await
         }
         Err(e) => {
             consumer.close().await;
             End::Fatal(e.into())
         }
     };
-    conclude(ui, opts, session, end)
+    conclude(ui, opts, reading, end)
 }
 
-fn conclude(ui: &mut Ui, opts: &Parsed, mut session: Session, end: End) -> CliResult {
-    session.printer.finish(ui)?;
+fn conclude(ui: &mut Ui, opts: &Parsed, mut reading: Reading, end: End) -> CliResult {
+    reading.printer.finish(ui)?;
     let closed_pipe = matches!(&end, End::Fatal(CliError::Io(e)) if e.kind() == std::io::ErrorKind::BrokenPipe);
     if closed_pipe {
         ui.err()
@@ -148,10 +149,10 @@ fn conclude(ui: &mut Ui, opts: &Parsed, mut session: Session, end: End) -> CliRe
         End::Failed(e) => ui.log_exception(text, e, CLASS)?,
         End::Done | End::Fatal(_) => {}
     }
-    writeln!(ui.err(), "Processed a total of {} messages", session.read)?;
+    writeln!(ui.err(), "Processed a total of {} messages", reading.read)?;
     let result = match end {
         End::Done => Ok(()),
-        End::TimedOut if session.max.is_none() => Ok(()),
+        End::TimedOut if reading.max.is_none() => Ok(()),
         End::TimedOut | End::Failed(_) => Err(CliError::reported_with_exit_zero()),
         End::Fatal(CliError::Exception(e)) => unknown_error(ui, &e),
         End::Fatal(e) => Err(e),
@@ -180,9 +181,9 @@ fn check(opts: &Parsed) -> CliResult {
     Ok(())
 }
 
-fn connect_config(ui: &mut Ui, opts: &Parsed) -> CliResult<ConnectConfig> {
+fn connect_config(ui: &mut Ui, session: &Session, opts: &Parsed) -> CliResult<ConnectConfig> {
     const NAME: &str = "console-share-consumer";
-    let (target, group) = given_props(ui, opts, opt::CONSUMER_CONFIG)?;
+    let (target, group) = given_props(ui, session, opts, opt::CONSUMER_CONFIG)?;
     let mut connect = target.connect;
     connect.props.set_default("client.id", NAME);
     connect.props.set("group.id", group.as_deref().unwrap_or(NAME));
@@ -193,7 +194,7 @@ async fn join(connect: &ConnectConfig, topic: &str) -> Result<ShareConsumer, Api
     ShareConsumer::join(connect, ShareSettings::new(connect)?, &[topic.to_owned()]).await
 }
 
-struct Session {
+struct Reading {
     printer: Printer,
     kind: AcknowledgeType,
     rejects_errors: bool,
@@ -201,7 +202,7 @@ struct Session {
     max: Option<u64>,
 }
 
-impl Session {
+impl Reading {
     /// Kafka: `ConsoleShareConsumer.process`.
     async fn receive(
         &mut self,

@@ -13,7 +13,7 @@ use kt_client::ApiError;
 use kt_client::admin::{Admin, CreateDelegationTokenOptions, DelegationToken, Principal};
 use kt_frame::args::opts::OptError;
 use kt_frame::args::tool::{Line, Purpose};
-use kt_frame::cluster::{Target, log_client_error};
+use kt_frame::cluster::{Session, Target, log_client_error};
 use kt_frame::ui::Format;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Opt, Parsed, Tool, Ui};
@@ -28,6 +28,13 @@ pub static TOOL: Tool = Tool {
     run: kt_frame::runs!(run),
     summary: "Create, renew, expire and list delegation tokens",
     purpose: Purpose::Security,
+    scopes: &[
+        (&["expiry-time-period"], &["expire"]),
+        (&["hmac"], &["expire", "renew"]),
+        (&["max-life-time-period", "renewer-principal"], &["create"]),
+        (&["owner-principal"], &["create", "describe"]),
+        (&["renew-time-period"], &["renew"]),
+    ],
     verbs: &[opt::CREATE, opt::RENEW, opt::EXPIRE, opt::DESCRIBE],
     examples: &[
         (
@@ -95,13 +102,11 @@ static CHANGES: Shape = Shape {
     ],
 };
 
-async fn run(ui: &mut Ui, line: Line) -> CliResult {
+async fn run(ui: &mut Ui, session: &Session, line: Line) -> CliResult {
     let p = &line.options;
     let action = check(p)?;
-    let access = ui
-        .session()
-        .begin_action(ui, action != opt::DESCRIBE, p.has(opt::DRY_RUN));
-    let target = Target::open(ui, p, access)?;
+    let access = session.begin_action(ui, action != opt::DESCRIBE, p.has(opt::DRY_RUN));
+    let target = Target::open(ui, session, p, access)?;
     let admin = target.admin(ui).await?;
     let end = match action.name {
         "create" => create(ui, &admin, p).await,

@@ -2,7 +2,7 @@
 
 use kt_client::admin::GroupType;
 use kt_frame::args::tool::{Line, Purpose};
-use kt_frame::cluster::{Access, Target, log_client_error};
+use kt_frame::cluster::{Access, Session, Target, log_client_error};
 use kt_frame::{CliError, CliResult, Opt, Parsed, Tool, Ui};
 
 use crate::consumer_groups::list_all::{self, ListAllGroups};
@@ -38,10 +38,10 @@ kt_frame::options! {
     VERSION = Opt::flag("version").help("Print Kafka's version."),
 }
 
-async fn run(ui: &mut Ui, line: Line) -> CliResult {
+async fn run(ui: &mut Ui, session: &Session, line: Line) -> CliResult {
     let p = &line.options;
     let request = check(p)?;
-    let target = Target::open(ui, p, Access::Read)?;
+    let target = Target::open(ui, session, p, Access::Read)?;
 
     let end = list(ui, p, &target, request).await;
     if let Err(CliError::Request(e)) = &end {

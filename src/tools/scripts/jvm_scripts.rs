@@ -3,6 +3,7 @@
 //! They have names as `kt` commands, so that `kt trogdor` explains itself, too, but no help, completions or man pages.
 
 use kt_frame::args::tool::{Grammar, Line, Tool};
+use kt_frame::cluster::Session;
 use kt_frame::dispatch::run_class::PREFERRED_ELECTION;
 pub use kt_frame::dispatch::run_class::RUN_CLASS;
 use kt_frame::{CliError, CliResult, Ui};
@@ -38,7 +39,7 @@ const fn script(script: &'static str, names: &'static [&'static str], about: &'s
     }
 }
 
-async fn explain(_: &mut Ui, line: Line) -> CliResult {
+async fn explain(_: &mut Ui, _: &Session, line: Line) -> CliResult {
     Err(CliError::failed(format!(
         "{}.sh: {}",
         line.tool.script, line.tool.about

@@ -10,7 +10,7 @@ use kt_formats::wire::ErrorCode;
 use kt_frame::args::opts;
 use kt_frame::args::opts::OptError;
 use kt_frame::args::tool::{Line, Purpose};
-use kt_frame::cluster::{Choice, ConnectionOptions, Target, log_client_error};
+use kt_frame::cluster::{ConnectionOptions, Session, Target, log_client_error};
 use kt_frame::ui::Format;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Dialect, Opt, Parsed, Tool, Ui};
@@ -32,7 +32,7 @@ pub static TOOL: Tool = Tool {
     run: kt_frame::runs!(run),
     summary: "Move leadership back to the preferred replicas",
     purpose: Purpose::Cluster,
-    subject: Some(opt::TOPIC),
+    subjects: &[opt::TOPIC],
     examples: &[
         (
             "kt leader-election --election-type preferred --all-topic-partitions",
@@ -81,12 +81,12 @@ static ELECTIONS: Shape = Shape {
     ],
 };
 
-async fn run(ui: &mut Ui, line: Line) -> CliResult {
+async fn run(ui: &mut Ui, session: &Session, line: Line) -> CliResult {
     let p = &line.options;
     check(p)?;
     let election = election_type(p)?;
     let partitions = partitions(ui.dialect(), p)?;
-    let target = target(ui, p)?;
+    let target = target(ui, session, p)?;
     let admin = target.admin(ui).await?;
     let results = match plan::apply(&admin, ElectLeaders { election, partitions }).await {
         Ok(results) => hash_map_order(results, |(tp, _)| tp),
@@ -197,7 +197,7 @@ fn parse(text: &str) -> CliResult<Vec<TopicPartition>> {
     Ok(hash_map_order(all, |tp| tp))
 }
 
-fn target(ui: &mut Ui, p: &Parsed) -> CliResult<Target> {
+fn target(ui: &mut Ui, session: &Session, p: &Parsed) -> CliResult<Target> {
     let mut config_file = p.value(opt::COMMAND_CONFIG)?;
     if p.has(opt::ADMIN_CONFIG) {
         let warning = "Option --admin.config has been deprecated and will be removed in a future version. Use \
@@ -211,8 +211,8 @@ fn target(ui: &mut Ui, p: &Parsed) -> CliResult<Target> {
         config_file,
         overrides: Properties::new(),
     };
-    let access = ui.session().begin_action(ui, true, p.has(opt::DRY_RUN));
-    let mut target = Choice::new(ui, given)?.open(ui, access)?;
+    let access = session.begin_action(ui, true, p.has(opt::DRY_RUN));
+    let mut target = session.choose_with(ui, given)?.open(ui, session, access)?;
     target.connect.props.set_default("default.api.timeout.ms", "30000");
     target.connect.props.set_default("request.timeout.ms", "15000");
     Ok(target)

@@ -7,8 +7,9 @@ use serde_json::{Value, json};
 
 use kt_client::admin::{ClusterDescription, DescribeClusterOptions, LogDirDescription};
 use kt_client::{AdminError, ApiError};
+use kt_frame::args::kind::OptionKind;
 use kt_frame::args::tool::{Line, Purpose};
-use kt_frame::cluster::{Access, Target, log_client_error};
+use kt_frame::cluster::{Access, Session, Target, log_client_error};
 use kt_frame::ui::Format;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Opt, Parsed, Tool, Ui, runs};
@@ -21,7 +22,7 @@ kt_frame::options! {
     COMMAND_CONFIG = Opt::value("command-config", "String: Admin client property file").help("A properties file for the Admin client."),
     DESCRIBE = Opt::flag("describe").help("Show the log directories and their replicas."),
     HELP = Opt::flag("help").help("Show this help."),
-    TOPIC_LIST = Opt::value("topic-list", "String: Topic list").default("").help("Topics to show: topic1,topic2. Empty means all."),
+    TOPIC_LIST = Opt::value("topic-list", "String: Topic list").kind(OptionKind::List(",")).default("").help("Topics to show: topic1,topic2. Empty means all."),
     VERSION = Opt::flag("version").help("Show Kafka's version."),
 }
 
@@ -33,6 +34,7 @@ pub static TOOL: Tool = Tool {
     run: runs!(run),
     summary: "Show how much disk space partitions use",
     purpose: Purpose::Cluster,
+    subjects: &[opt::TOPIC_LIST],
     verbs: &[opt::DESCRIBE],
     shapes: &[&REPLICAS],
     examples: &[(
@@ -60,11 +62,11 @@ static REPLICAS: Shape = Shape {
     ],
 };
 
-async fn run(ui: &mut Ui, line: Line) -> CliResult {
+async fn run(ui: &mut Ui, session: &Session, line: Line) -> CliResult {
     let p = &line.options;
     p.require(&[opt::BOOTSTRAP_SERVER])?;
     p.require(&[opt::DESCRIBE])?;
-    let mut target = Target::open(ui, p, Access::Read)?;
+    let mut target = Target::open(ui, session, p, Access::Read)?;
     target.connect.props.set_default("client.id", "log-dirs-tool");
     let admin = target.admin(ui).await?;
     let topics = list(p, opt::TOPIC_LIST)?;

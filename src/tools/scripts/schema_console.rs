@@ -4,6 +4,7 @@
 //! They take the registry and the schemas as properties, such as `--property schema.registry.url=...`.
 
 use kt_frame::args::tool::{Line, Purpose, Tool};
+use kt_frame::cluster::Session;
 use kt_frame::{CliResult, Ui};
 use kt_lines::format::Format;
 
@@ -51,7 +52,7 @@ const fn consumer(script: &'static str, names: &'static [&'static str], summary:
         run: kt_frame::runs!(consume),
         summary,
         purpose: Purpose::Schemas,
-        subject: Some(opt::TOPIC),
+        subjects: &[opt::TOPIC],
         ..Tool::DEFAULT
     }
 }
@@ -67,17 +68,17 @@ const fn producer(script: &'static str, names: &'static [&'static str], summary:
         run: kt_frame::runs!(produce),
         summary,
         purpose: Purpose::Schemas,
-        subject: Some(opt::TOPIC),
+        subjects: &[opt::TOPIC],
         ..Tool::DEFAULT
     }
 }
 
-async fn consume(ui: &mut Ui, line: Line) -> CliResult {
-    console_consumer::script::consume(ui, &line.options, Some(format_of(line.tool))).await
+async fn consume(ui: &mut Ui, session: &Session, line: Line) -> CliResult {
+    console_consumer::script::consume(ui, session, &line.options, Some(format_of(line.tool))).await
 }
 
-async fn produce(ui: &mut Ui, line: Line) -> CliResult {
-    console_producer::script::produce(ui, &line.options, Some(format_of(line.tool))).await
+async fn produce(ui: &mut Ui, session: &Session, line: Line) -> CliResult {
+    console_producer::script::produce(ui, session, &line.options, Some(format_of(line.tool))).await
 }
 
 fn format_of(tool: &Tool) -> Format {

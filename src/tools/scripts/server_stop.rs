@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 
 use kt_frame::args::argv::SCRIPT_OPTION;
 use kt_frame::args::tool::{Grammar, Line, Purpose};
+use kt_frame::cluster::Session;
 use kt_frame::process::system;
 use kt_frame::server::read_properties;
 use kt_frame::ui::Format;
@@ -65,7 +66,7 @@ static STOPPED: Shape = Shape {
     ],
 };
 
-async fn run(ui: &mut Ui, line: Line) -> CliResult {
+async fn run(ui: &mut Ui, _: &Session, line: Line) -> CliResult {
     let p = &line.options;
     let (node_id, roles) = (p.value(opt::NODE_ID)?, p.value(opt::PROCESS_ROLE)?);
     if node_id.is_some() && roles.is_some() {

@@ -11,7 +11,7 @@ use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 use kt_frame::args::argparse::{Namespace, Number, Spec};
 use kt_frame::args::tool::{Grammar, Line, Purpose, Tool};
-use kt_frame::cluster::{Access, Choice, ConnectionOptions};
+use kt_frame::cluster::{Access, ConnectionOptions, Session};
 use kt_frame::process::shutdown::{self, ShutdownSignal};
 use kt_frame::{CliError, CliResult, Opt, Ui, runs};
 use serde_json::json;
@@ -29,6 +29,7 @@ pub static TOOL: Tool = Tool {
     run: runs!(run),
     summary: "Read records and report each step as JSON, for system tests",
     purpose: Purpose::Performance,
+    subjects: &[opt::TOPIC],
     ..Tool::DEFAULT
 };
 
@@ -91,11 +92,11 @@ const SPEC: Spec = Spec {
     ..Spec::DEFAULT
 };
 
-async fn run(ui: &mut Ui, line: Line) -> CliResult {
+async fn run(ui: &mut Ui, session: &Session, line: Line) -> CliResult {
     ui.stop_at_closed_pipe();
 
     let ns = SPEC.read(ui, line.tool, &line.words)?;
-    let props = props(ui, &ns)?;
+    let props = props(ui, session, &ns)?;
     let limit = u64::try_from(ns.number(opt::MAX_MESSAGES).unwrap_or(-1_i32)).ok();
     let close_timeout = u64::try_from(ns.number(opt::CLOSE_TIMEOUT).unwrap_or(30_000_i32)).map(Duration::from_millis);
     let close_timeout = close_timeout.map_err(|_| CliError::illegal_argument("The timeout cannot be negative."))?;
@@ -183,8 +184,8 @@ fn number_of(props: &Properties, key: &str, default: usize) -> usize {
     props.get(key).and_then(|v| v.trim().parse().ok()).unwrap_or(default)
 }
 
-fn props(ui: &mut Ui, ns: &Namespace) -> CliResult<Properties> {
-    let session = ns.number::<i32>(opt::SESSION_TIMEOUT);
+fn props(ui: &mut Ui, session: &Session, ns: &Namespace) -> CliResult<Properties> {
+    let session_ms = ns.number::<i32>(opt::SESSION_TIMEOUT);
     if ns.lacks(opt::BOOTSTRAP_SERVER) {
         return Err(SPEC.error("one of the arguments --bootstrap-server is required"));
     }
@@ -195,12 +196,12 @@ fn props(ui: &mut Ui, ns: &Namespace) -> CliResult<Properties> {
         config_file: ns.value(opt::COMMAND_CONFIG).or(ns.value(opt::CONSUMER_CONFIG)),
         overrides: config,
     };
-    let target = Choice::new(ui, given)?.open(ui, Access::Change)?;
+    let target = session.choose_with(ui, given)?.open(ui, session, Access::Change)?;
     let mut props = target.connect.props.clone();
     props.set("bootstrap.servers", target.bootstrap_servers());
     let protocol = ns.value(opt::GROUP_PROTOCOL).unwrap_or("classic");
     if protocol.eq_ignore_ascii_case("consumer") {
-        if session.is_some() {
+        if session_ms.is_some() {
             return Err(CliError::failed(
                 "org.apache.kafka.common.config.ConfigException: session.timeout.ms cannot be set when group.protocol=CONSUMER",
             ));
@@ -213,7 +214,7 @@ fn props(ui: &mut Ui, ns: &Namespace) -> CliResult<Properties> {
         let strategy = ns.value(opt::ASSIGNMENT_STRATEGY).unwrap_or(RANGE);
         props.set("partition.assignment.strategy", strategy);
         let heartbeat = number_of(&props, "heartbeat.interval.ms", 3000);
-        if let Some(ms) = session {
+        if let Some(ms) = session_ms {
             if usize::try_from(ms).is_ok_and(|ms| ms <= heartbeat) {
                 return Err(CliError::failed(
                     "org.apache.kafka.common.KafkaException: Failed to construct kafka consumer\n\

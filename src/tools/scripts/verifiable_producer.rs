@@ -8,7 +8,7 @@ use kt_client::props::Properties;
 use kt_client::{ApiError, record_size};
 use kt_frame::args::argparse::{Namespace, Number, Spec};
 use kt_frame::args::tool::{Grammar, Line, Purpose, Tool};
-use kt_frame::cluster::{Access, Choice, ConnectionOptions};
+use kt_frame::cluster::{Access, ConnectionOptions, Session};
 use kt_frame::process::shutdown::{self, ShutdownSignal};
 use kt_frame::{CliError, CliResult, Opt, Ui, runs};
 use serde_json::json;
@@ -25,6 +25,7 @@ pub static TOOL: Tool = Tool {
     run: runs!(run),
     summary: "Write numbers and report each one as JSON, for system tests",
     purpose: Purpose::Performance,
+    subjects: &[opt::TOPIC],
     ..Tool::DEFAULT
 };
 
@@ -88,9 +89,9 @@ struct Plan {
     props: Properties,
 }
 
-async fn run(ui: &mut Ui, line: Line) -> CliResult {
+async fn run(ui: &mut Ui, session: &Session, line: Line) -> CliResult {
     let ns = SPEC.read(ui, line.tool, &line.words)?;
-    let plan = plan(ui, &ns)?;
+    let plan = plan(ui, session, &ns)?;
     let mut stop = ShutdownSignal::listen()?;
     let (producer, reports) = AckedProducer::new(&plan.props).map_err(|e| construction_error("producer", e))?;
     shutdown::watch_backlog(producer.backlog());
@@ -127,7 +128,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     }
 }
 
-fn plan(ui: &mut Ui, ns: &Namespace) -> CliResult<Plan> {
+fn plan(ui: &mut Ui, session: &Session, ns: &Namespace) -> CliResult<Plan> {
     let refuse = |text: String| SPEC.error(&text);
     let number = |option: &Opt| ns.number::<i32>(option);
     let records = number(opt::MAX_MESSAGES).unwrap_or(-1);
@@ -152,7 +153,7 @@ fn plan(ui: &mut Ui, ns: &Namespace) -> CliResult<Plan> {
         config_file: ns.value(opt::COMMAND_CONFIG).or(ns.value(opt::PRODUCER_CONFIG)),
         overrides: config.clone(),
     };
-    let target = Choice::new(ui, given)?.open(ui, Access::Change)?;
+    let target = session.choose_with(ui, given)?.open(ui, session, Access::Change)?;
     let mut props = target.connect.props.clone();
     props.set("bootstrap.servers", target.bootstrap_servers());
     props.set("acks", acks.to_string());

@@ -5,6 +5,7 @@ use std::path::Path;
 
 use kt_broker::config::Props;
 use kt_frame::args::tool::{Grammar, Line};
+use kt_frame::cluster::Session;
 use kt_frame::process::daemon;
 use kt_frame::process::shutdown::ShutdownSignal;
 use kt_frame::server::{LogArgs, read_properties};
@@ -39,7 +40,7 @@ static SHELL: Tool = Tool {
     ..START
 };
 
-async fn start(ui: &mut Ui, line: Line) -> CliResult {
+async fn start(ui: &mut Ui, _: &Session, line: Line) -> CliResult {
     match &line.words[..] {
         [option, file] if option == "-daemon" => daemon::start(ui, &START, "zookeeper.out", std::slice::from_ref(file)),
         [file] if !file.starts_with('-') => {
@@ -102,7 +103,7 @@ pub(super) async fn configure_broker(ui: &mut Ui, props: &mut Props) -> CliResul
     }
 }
 
-async fn stop(ui: &mut Ui, line: Line) -> CliResult {
+async fn stop(ui: &mut Ui, _: &Session, line: Line) -> CliResult {
     if line.words.iter().any(|word| word.starts_with('-')) {
         return Err(CliError::failed("USAGE: zookeeper-server-stop.sh"));
     }

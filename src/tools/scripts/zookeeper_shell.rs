@@ -3,6 +3,7 @@
 
 use kt_client::props::Properties;
 use kt_frame::args::tool::Line;
+use kt_frame::cluster::Session;
 use kt_frame::cluster::zookeeper::connect_timeout;
 use kt_frame::{CliError, CliResult, Ui};
 use kt_node_setup::zookeeper::Reader;
@@ -13,7 +14,7 @@ const USAGE: &str = "USAGE: zookeeper-shell.sh zookeeper_host:port[/path] [args.
 /// What ZooKeeper's client prints once it has a session. Scripts skip it with `tail -1`.
 const CONNECTED: &str = "\nWATCHER::\n\nWatchedEvent state:SyncConnected type:None path:null";
 
-pub(super) async fn run(ui: &mut Ui, line: Line) -> CliResult {
+pub(super) async fn run(ui: &mut Ui, _: &Session, line: Line) -> CliResult {
     let Some((address, command)) = line.words.split_first().filter(|(first, _)| !first.starts_with('-')) else {
         return Err(CliError::failed(USAGE));
     };

@@ -28,6 +28,7 @@ use crate::reassign_partitions::moving::{self, parse_rate};
 
 pub(super) static COMMAND: Command = Command {
     name: "topics alter",
+    has_long_flag: true,
     about: "Add partitions, or change configs or the replication factor",
     examples: &[
         ("kt topics alter orders --config retention.ms=30d", "Change a config"),

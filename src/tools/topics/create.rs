@@ -25,6 +25,7 @@ use crate::front::attend;
 
 pub(super) static COMMAND: Command = Command {
     name: "topics create",
+    has_long_flag: true,
     about: "Create topics",
     examples: &[
         ("kt topics create returns -p 3", "Create a topic"),

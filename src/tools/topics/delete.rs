@@ -19,6 +19,7 @@ use crate::front::attend;
 
 pub(super) static COMMAND: Command = Command {
     name: "topics delete",
+    has_long_flag: true,
     about: "Delete topics with their records",
     examples: &[
         ("kt topics delete payments", "Delete a topic"),

@@ -29,6 +29,7 @@ use crate::front::Terminal;
 
 pub(super) static COMMAND: Command = Command {
     name: "topics describe",
+    has_long_flag: true,
     about: "Show topics with their configs and partitions",
     examples: &[
         ("kt topics describe orders", "Show the partitions of a topic"),

@@ -17,6 +17,7 @@ use crate::front::failure;
 
 pub(super) static COMMAND: Command = Command {
     name: "topics list",
+    has_long_flag: true,
     about: "List the names of topics",
     examples: &[
         ("kt topics list", "List the topics"),

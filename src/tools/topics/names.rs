@@ -13,6 +13,7 @@ pub(super) struct TopicNames {
     words: Vec<String>,
     /// The same as TOPIC, for Kafka's spelling
     #[arg(short, long, value_name = "TOPIC", value_parser = names::parse)]
+    #[arg(aliases = ["include", "pattern", "topics"])]
     topic: Vec<String>,
 }
 

@@ -15,6 +15,7 @@ use crate::front::{attend, review};
 
 pub(super) static COMMAND: Command = Command {
     name: "topics purge",
+    has_long_flag: true,
     about: "Delete all records of topics, and keep the topics",
     examples: &[(
         "kt topics purge orders --dry-run",

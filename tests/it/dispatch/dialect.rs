@@ -2,11 +2,9 @@
 
 use std::fs;
 
-/// The compiler cannot check this, because `Ui::invocation` is public for programs that use `kt` as a library.
+/// The compiler cannot check this, because `Ui::invocation` is public.
 #[test]
 fn no_command_asks_how_it_was_called() {
-    crate::support::install_parts();
-
     let root = crate::support::root().join("src");
     let mut paths = Vec::from(
         [
@@ -23,7 +21,7 @@ fn no_command_asks_how_it_was_called() {
     let mut asking = Vec::new();
     while let Some(path) = paths.pop() {
         assert!(path.exists(), "{}", path.display());
-        if path.is_dir() && !path.ends_with("released") {
+        if path.is_dir() {
             paths.extend(fs::read_dir(&path).unwrap().map(|entry| entry.unwrap().path()));
         } else if path.extension().is_some_and(|e| e == "rs") && !path.ends_with("tests.rs") {
             let text = fs::read_to_string(&path).unwrap();

@@ -1,14 +1,14 @@
 //! The examples in help and man pages.
 
 use kt_frame::dispatch::manual::name_below;
-use kt_frame::dispatch::{parser, registry};
+use kt_frame::dispatch::{registry, tree};
 
 #[test]
 fn each_of_kts_own_commands_has_an_example() {
     crate::support::install_parts();
 
     for command in registry::commands().filter(|command| !command.is_hidden) {
-        let parser = parser::of(command);
+        let parser = tree::of_command(command);
         let below = parser.get_subcommands().map(|below| name_below(command.name, below));
 
         for name in below.chain([command.name.to_owned()]) {

@@ -4,8 +4,6 @@ use crate::support::user::User;
 
 #[test]
 fn an_unknown_option_gets_the_one_that_fits() {
-    crate::support::install_parts();
-
     let user = User::of("127.0.0.1:1");
 
     for (line, hint) in [
@@ -31,6 +29,17 @@ fn an_unknown_option_gets_the_one_that_fits() {
             "kt consumer-groups describe --members: ",
         ),
         ("reassign-partitions list --to 1", "there is no option --to"),
+        ("topics delete t --delete-config a.b", "it is for 'alter'"),
+        ("topics list --follow", "--follow is an option of 'kt console-consumer'"),
+        ("topics create t --part 3", "did you mean --partitions?"),
+        (
+            "topics create t --repl 3",
+            "--replication-factor or --replica-assignment?",
+        ),
+        ("features describe --node 1", "did you mean --node-id?"),
+        ("consume t -e", "there is no option -e; omit it"),
+        ("share-groups delete g --topic t", "cannot be used with 'delete'"),
+        ("get-offsets --topic=", "--topic is empty"),
     ] {
         user.fail(&format!("kt {line}"), hint);
     }
@@ -38,8 +47,6 @@ fn an_unknown_option_gets_the_one_that_fits() {
 
 #[test]
 fn the_same_idea_has_the_same_option() {
-    crate::support::install_parts();
-
     let (user, _broker) = User::with_broker("--topic t");
     user.succeed("echo k:v | kt produce t --property parse.key=true --property key.separator=:");
     assert_eq!(user.succeed("kt consume t --property print.key=true"), "k\tv\n");

@@ -1,61 +1,62 @@
 //! Which command the first words of a line name.
 
-use kt_frame::dispatch::compat::{Named, find};
+use kt_frame::dispatch::line::meaning;
 
-fn read(line: &str) -> String {
-    let words: Vec<String> = line.split_whitespace().map(str::to_owned).collect();
-    match find(&words) {
-        Ok(Named::Command { name, arguments }) => format!("{name}: {}", arguments.join(" ")),
-        Ok(other) => format!("{other:?}"),
-        Err(e) => e.to_string(),
-    }
-}
+use super::{arranged, refusal, split};
 
 #[test]
 fn commands_are_found_by_any_of_their_names() {
-    crate::support::install_parts();
-
     for line in [
         "topics --list",
         "topic --list",
         "kafka-topics.sh --list",
         "kafka-topics --list",
     ] {
-        assert_eq!(read(line), "topics: --list", "{line}");
+        assert_eq!(arranged(line), "topics list", "{line}");
     }
-    assert_eq!(read("perf-test producer x"), "perf-test producer: x");
-    assert_eq!(read("broker --port 1"), "broker: --port 1");
+
+    assert_eq!(arranged("producer-perf-test x"), "perf-test producer x");
+    assert_eq!(arranged("broker --port 1"), "broker --port 1");
+    assert_eq!(arranged("broker ls"), "brokers list");
+    assert_eq!(arranged("ctx use a"), "context use a");
 }
 
 #[test]
 fn options_before_the_command_belong_to_it() {
-    crate::support::install_parts();
-
-    assert_eq!(read("--context prod topics --list"), "topics: --context prod --list");
-    assert_eq!(read("-o json --yes topics list"), "topics: -o json --yes list");
-    assert_eq!(read("--context=prod ready"), "ready: --context=prod");
+    assert_eq!(arranged("--context prod topics --list"), "topics list --context prod");
+    assert_eq!(arranged("-o json --yes topics list"), "topics list --output json --yes");
+    assert_eq!(arranged("--context=prod ready"), "ready --context prod");
+    assert_eq!(arranged("-y broker list"), "brokers list --yes");
 }
 
 #[test]
 fn help_and_version_are_commands() {
-    crate::support::install_parts();
+    assert_eq!(arranged("help topics"), "topics --help");
+    assert_eq!(arranged("help broker"), "broker --help");
 
-    assert_eq!(read("help topics"), "topics: --help");
-    assert_eq!(read("help broker"), "broker: --help");
-    assert_eq!(read("help"), "Overview");
-    assert_eq!(read(""), "Overview");
-    assert_eq!(read("help --json"), "OverviewAsJson");
-    assert_eq!(read("version"), "Version");
+    for (line, meant) in [
+        ("help", "Overview"),
+        ("", "Overview"),
+        ("help --json", "OverviewAsJson"),
+        ("version", "Version"),
+    ] {
+        assert_eq!(format!("{:?}", meaning(&split(line)).unwrap()), meant);
+    }
 }
 
 #[test]
 fn unclear_names_get_a_hint() {
-    crate::support::install_parts();
-
     assert_eq!(
-        read("tpoics"),
+        refusal("tpoics"),
         "there is no command 'tpoics'; did you mean 'kt topics'?"
     );
-    assert_eq!(read("frobnicate"), "there is no command 'frobnicate'; see 'kt --help'");
-    assert!(read("con").starts_with("'con' could be "));
+    assert_eq!(
+        refusal("top list"),
+        "there is no command 'top'; did you mean 'kt topics'?"
+    );
+    assert_eq!(
+        refusal("frobnicate"),
+        "there is no command 'frobnicate'; see 'kt --help'"
+    );
+    assert!(refusal("con").contains("write it in full: configs or connect or "));
 }

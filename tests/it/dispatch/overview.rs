@@ -29,10 +29,14 @@ fn the_overview_fits_a_terminal_and_names_only_real_commands() {
 fn the_overview_has_every_global_option() {
     crate::support::install_parts();
 
-    let command = tree::find("topics list").unwrap();
+    let command = tree::for_parsing("topics");
+    let command = command.find_subcommand("list").unwrap();
     let words: Vec<_> = OVERVIEW.split([' ', ',', '\n']).collect();
 
-    for option in command.get_arguments().filter(|arg| help::is_global(arg)) {
+    for option in command
+        .get_arguments()
+        .filter(|arg| tree::is_global(arg) && !arg.is_hide_set())
+    {
         assert!(words.contains(&help::shortest_spelling(option).as_str()), "{option}");
     }
 }

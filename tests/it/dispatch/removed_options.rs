@@ -1,9 +1,9 @@
 //! The options that only earlier releases of Kafka had.
 
-use kt_frame::dispatch::compat::removed::Fate::Renamed;
-use kt_frame::dispatch::compat::removed::*;
-use kt_frame::dispatch::compat::syntax::Syntax;
 use kt_frame::dispatch::registry::find_script;
+use kt_frame::dispatch::removed::Fate::Renamed;
+use kt_frame::dispatch::removed::*;
+use kt_frame::dispatch::tokens;
 
 fn today(line: &str) -> String {
     let mut words = line.split(' ').map(str::to_owned);
@@ -79,11 +79,12 @@ fn every_entry_applies_and_names_an_option_that_exists() {
     crate::support::install_parts();
 
     for (old, tools, _) in OPTIONS {
-        for syntax in tools.iter().map(|name| Syntax::of(name)) {
-            assert!(syntax.is_released_table, "{}", syntax.name);
-            match fate(&syntax, old) {
-                Some(Renamed(new)) => assert!(syntax.has_anywhere(new), "{new}"),
-                other => assert!(other.is_some(), "{} still has --{old}", syntax.name),
+        for name in *tools {
+            let line = super::read(&format!("{name} --help"));
+
+            match fate(&line, old) {
+                Some(Renamed(new)) => assert!(tokens::find(&line.levels(), &format!("--{new}")).is_some(), "{new}"),
+                other => assert!(other.is_some(), "{name} still has --{old}"),
             }
         }
     }

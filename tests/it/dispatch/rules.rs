@@ -2,11 +2,12 @@
 
 use clap::{Arg, ArgAction};
 use kt_frame::args::opts::{Arity, with_common};
-use kt_frame::definition::Command;
-use kt_frame::dispatch::compat::syntax::Takes;
-use kt_frame::dispatch::compat::{self, Meaning, Mistake, Refusal, released};
+use kt_frame::dispatch::line::Refusal;
+use kt_frame::dispatch::mistake::Mistake;
 use kt_frame::dispatch::registry::{self, Target};
-use kt_frame::dispatch::{parser, tree};
+use kt_frame::dispatch::{parser, tokens, tree};
+
+use super::read_words;
 
 /// What becomes of a command line before anything runs.
 #[derive(Debug, PartialEq, Eq)]
@@ -23,12 +24,15 @@ fn fate(name: &str, arguments: &[&str]) -> Fate {
         .chain(arguments.iter().copied())
         .map(str::to_owned)
         .collect();
-    let Ok(Meaning::Command(line)) = compat::canonical(&words, &[]) else {
+    let Ok(line) = read_words(&words) else {
         return Fate::Refused;
     };
 
-    if let Target::Command(command) = line.target
-        && let Err(e) = parser::parse(parser::of(command), command.name, &line.arguments)
+    if let Target::Command(command) = line.target()
+        && !line.asks_for_help()
+        && !line.asks_for_version()
+        && let (node, arguments) = parser::input(command, &line)
+        && let Err(e) = parser::parse(node, command.name, &arguments)
         && !matches!(
             e.kind(),
             clap::error::ErrorKind::MissingRequiredArgument | clap::error::ErrorKind::MissingSubcommand
@@ -47,7 +51,7 @@ fn fate(name: &str, arguments: &[&str]) -> Fate {
 /// Calls `check` with the name of each clap command or subcommand, and with each of its own arguments.
 fn for_each_argument(mut check: impl FnMut(&str, &Arg)) {
     for command in registry::commands() {
-        let parser = parser::of(command);
+        let parser = (command.add_options)(clap::Command::new("kt"));
         parser.get_arguments().for_each(|arg| check(command.name, arg));
 
         for below in parser.get_subcommands() {
@@ -65,9 +69,9 @@ fn dashed(arg: &Arg) -> Option<String> {
 fn all_definitions_are_consistent() {
     crate::support::install_parts();
 
-    registry::commands().for_each(|command| parser::of(command).debug_assert());
+    registry::nouns().for_each(|noun| tree::for_parsing(noun.name).debug_assert());
     tree::all().debug_assert();
-    tree::with_released_options(tree::Deprecated::Shown).debug_assert();
+    tree::flattened(tree::Deprecated::Shown).debug_assert();
 }
 
 #[test]
@@ -87,12 +91,10 @@ fn no_flag_takes_a_value() {
     });
 
     for tool in registry::rarer_scripts() {
-        let options = released::syntax(tool.names[0])
-            .into_iter()
-            .flat_map(|syntax| syntax.options);
+        let flags = tool.opts.iter().filter(|option| option.arity == Arity::Flag);
 
-        for flag in options.filter(|option| option.takes == Takes::Nothing) {
-            let word = format!("--{}=false", flag.long);
+        for flag in flags.filter(|flag| !["help", "version"].contains(&flag.name)) {
+            let word = format!("--{}=false", flag.name);
             assert_eq!(fate(tool.names[0], &[&word]), Fate::Refused, "{} {word}", tool.names[0]);
         }
     }
@@ -112,19 +114,12 @@ fn no_repeated_option_is_dropped_in_silence() {
             ArgAction::SetTrue if arg.get_long() != Some("yes") => [option.clone(), option],
             _ => return,
         };
-        if fate(name, &[&words[0], &words[1]]) == Fate::Accepted && !are_joined(name, &words) {
+        if fate(name, &[&words[0], &words[1]]) == Fate::Accepted {
             dropping.push(format!("{name} {}", words[0]));
         }
     });
 
     assert_eq!(dropping, [""; 0]);
-}
-
-/// Whether the values 1 and 2 of an option become one regular expression.
-fn are_joined(name: &str, arguments: &[String]) -> bool {
-    let words = [&[name.to_owned()], arguments].concat();
-
-    matches!(compat::canonical(&words, &[]), Ok(Meaning::Command(line)) if line.arguments.iter().any(|word| word == "1|2"))
 }
 
 #[test]
@@ -154,7 +149,7 @@ fn no_second_verb_is_taken_for_something_else() {
 
     for target in registry::listed() {
         let name = target.name();
-        let actions = released::syntax(name).map(|syntax| syntax.actions).unwrap_or_default();
+        let actions = actions_of(name);
 
         for first in &actions {
             for second in actions.iter().filter(|second| *second != first) {
@@ -171,71 +166,50 @@ fn no_second_verb_is_taken_for_something_else() {
     }
 }
 
-fn verbs_of(name: &str) -> Vec<&'static Command> {
-    registry::commands()
-        .filter(|command| registry::listed_name(command) == name)
-        .collect()
+/// The verbs that can be written with dashes.
+fn actions_of(name: &str) -> Vec<String> {
+    let line = super::read(&format!("{name} --help"));
+    let actions = line.node.get_subcommands().filter_map(|verb| verb.get_long_flag());
+
+    actions.filter(|_| line.verb.is_none()).map(str::to_owned).collect()
 }
 
 #[test]
-fn a_released_option_is_obeyed_by_some_verb_and_never_ignored_in_silence() {
-    crate::support::install_parts();
-
-    for target in registry::listed()
-        .into_iter()
-        .filter(|target| !matches!(target, Target::Script(_)))
-    {
-        let name = target.name();
-        let Some(syntax) = released::syntax(name) else { continue };
-
-        for option in &syntax.options {
-            let long = option.long.as_str();
-            if syntax.actions.contains(&long) || ["help", "version"].contains(&long) {
-                continue;
-            }
-
-            let word = match option.takes {
-                Takes::Nothing => format!("--{long}"),
-                _ => format!("--{long}=1"),
-            };
-            let mut is_known = false;
-            for verb in verbs_of(name) {
-                let is_declared = parser::find_option(&parser::of(verb), long).is_some();
-                let fate = fate(verb.name, &[&word]);
-
-                assert!(is_declared || fate != Fate::Accepted, "{} {word}", verb.name);
-                is_known |= is_declared || fate == Fate::Warned;
-            }
-            assert!(is_known, "kt {name} has lost --{long}");
-        }
-    }
-}
-
-/// A released abbreviation wins, so an option with such a name could never be reached.
-#[test]
-fn no_new_option_is_named_like_a_released_abbreviation() {
-    crate::support::install_parts();
-
-    for command in registry::commands() {
-        let Some(syntax) = released::syntax(registry::listed_name(command)) else {
+fn each_option_of_kafkas_scripts_is_known_and_means_the_same_before_and_after_the_action() {
+    for tool in crate::support::scripts() {
+        let name = tool.names[0];
+        if matches!(super::read(&format!("{name} --help")).target(), Target::Script(_)) {
             continue;
-        };
+        }
 
-        for option in parser::of(command).get_arguments().filter_map(dashed) {
-            if let [meaning] = syntax.meanings(&option)[..] {
-                assert_eq!(format!("--{}", meaning.long), option, "{}", command.name);
+        let options = tool.opts.iter().filter(|option| !tool.verbs.contains(option));
+        for option in options.filter(|option| !["help", "version"].contains(&option.name)) {
+            let word = match option.arity {
+                Arity::Flag => format!("--{}", option.name),
+                Arity::Required | Arity::Optional => format!("--{}=1h", option.name),
+            };
+
+            let actions: Vec<_> = tool.verbs.iter().map(|verb| format!("--{}", verb.name)).collect();
+            for action in &actions {
+                assert_eq!(
+                    fate(name, &[action, &word]),
+                    fate(name, &[&word, action]),
+                    "{name} {action} {word}"
+                );
             }
+
+            let line = super::read(&format!("{name} --help"));
+            assert!(
+                tokens::find(&line.levels(), &format!("--{}", option.name)).is_some(),
+                "kt {name} lacks {word}"
+            );
         }
     }
-}
-
-fn translate(line: &str) -> Result<Meaning, Refusal> {
-    compat::canonical(&Vec::from_iter(line.split(' ').map(str::to_owned)), &[])
 }
 
 fn mistake(line: &str) -> Option<Mistake> {
-    match translate(line) {
-        Err(Refusal::Arguments { mistake, .. }) => Some(mistake),
+    match read_words(&Vec::from_iter(line.split(' ').map(str::to_owned))) {
+        Err(Refusal::Arguments(_, mistake)) => Some(mistake),
         _ => None,
     }
 }
@@ -285,10 +259,9 @@ fn no_option_is_taken_for_a_value() {
         assert!(matches!(pasted, Some(Mistake::TypographicDash(_))), "{line}");
     }
 
-    // This one takes a list, and the tool's own parser refuses an empty one.
-    assert_eq!(accepting, ["mirror --clusters --yes"]);
+    assert_eq!(accepting, [""; 0]);
 
-    for other in ["--dry", "-dry-run", "-y", "--json", "--context=prod", "--zookeeper"] {
+    for other in ["-dry-run", "-y", "--json", "--context=prod", "--zookeeper"] {
         assert_eq!(
             fate("configs alter t --delete-config", &[other]),
             Fate::Refused,
@@ -326,9 +299,8 @@ fn no_stray_word_becomes_a_resource_in_silence() {
         let value_name = arg.get_value_names().and_then(|names| names.first());
         let resource = value_name.filter(|value| ["TOPIC", "GROUP", "USER", "BROKER"].contains(&value.as_str()));
 
-        // `kt lag` has no such option of its own, and only reads.
         // The first word of `delete-offsets` is its group, so no word after `--topic` can become a topic.
-        let has_other_words = name == "lag" || (name.ends_with("delete-offsets") && arg.get_id() == "topics");
+        let has_other_words = name.ends_with("delete-offsets") && arg.get_id() == "topics";
         if let Some(resource) = resource.filter(|_| arg.is_positional() && !has_other_words) {
             lines.push(format!("{name} --{}", resource.to_lowercase()));
         }
@@ -341,16 +313,16 @@ fn no_stray_word_becomes_a_resource_in_silence() {
         let [noun, verb, option] = line.split(' ').collect::<Vec<_>>()[..] else {
             continue;
         };
-        if released::syntax(noun).is_some_and(|syntax| syntax.actions.contains(&verb))
-            && let Ok(Meaning::Command(kafkas)) = translate(&format!("{noun} --{verb} {option} 1 22"))
+        if actions_of(noun).iter().any(|action| action == verb)
+            && let Ok(kafkas) = read_words(&super::split(&format!("{noun} --{verb} {option} 1 22")))
         {
-            assert!(!kafkas.arguments.concat().contains("22"), "{line}");
+            assert!(!kafkas.arguments().concat().contains("22"), "{line}");
             assert!(kafkas.notes.warnings.concat().contains("22"), "{line}");
         }
     }
 }
 
-/// Finds the options for durations by what they accept, because the rule itself goes by the names of their values.
+/// Finds the options for durations by what they accept, so that it fails for one that lacks its `OptionKind`.
 #[test]
 fn no_duration_lacks_a_unit() {
     crate::support::install_parts();
@@ -383,7 +355,7 @@ fn no_duration_lacks_a_unit() {
         };
 
         let has_unit = option.ends_with("-ms") || DEFINED_BY_KAFKA.contains(&option.as_str());
-        let number_is_count = option.ends_with("-records");
+        let number_is_count = option.ends_with("-records") || option == "--last" && accepts("5");
         if accepts("90min") && !accepts("90xyz") && !accepts("now") && !has_unit && !number_is_count {
             lines.push(format!("{name} {option}"));
         }

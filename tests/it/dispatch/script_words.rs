@@ -1,49 +1,42 @@
-//! The words without dashes that Kafka's scripts take under `kt`.
+//! What the parser of one of the rarer scripts gets under `kt`.
 
-use kt_frame::args::opts;
-use kt_frame::dispatch::script::{apply_positional, plain_error};
-use kt_frame::{Invocation, Tool};
+use std::io::sink;
 
-fn script(name: &str) -> &'static Tool {
-    crate::support::scripts().find(|tool| tool.script == name).unwrap()
-}
+use kt_frame::dispatch::registry::Target;
+use kt_frame::dispatch::script::words_for_kafka;
+use kt_frame::{Invocation, Ui};
 
-fn parsed_options(tool: &Tool, line: &str) -> String {
-    let words: Vec<String> = line.split_whitespace().map(str::to_owned).collect();
-    let mut p = match opts::parse(tool.opts, Invocation::Kt, &words) {
-        Ok(p) => p,
-        Err(e) => return plain_error(tool, &e),
-    };
-    if let Err(e) = apply_positional(tool, &mut p) {
-        return e.to_string();
+use super::{read, refusal};
+
+#[test]
+fn words_become_kafkas_options() {
+    for (typed, meant) in [
+        ("share-groups describe a b", "--describe --group a --group b"),
+        (
+            "share-groups -b h:1 --describe a",
+            "--describe --bootstrap-server h:1 --group a",
+        ),
+        ("share-groups --state --describe -g a", "--describe --group a --state"),
+        ("log-dirs", "--describe"),
+        ("log-dirs a -t b", "--describe --topic-list a,b"),
+        ("get-offsets a b -X c=d", "--topic a|b"),
+        ("transactions desc t", "describe --transactional-id t"),
+        ("storage format -t id -g", "format --cluster-id id --ignore-formatted"),
+        ("metadata-shell file find -v", "file find -v"),
+    ] {
+        let mut line = read(typed);
+        let Target::Script(tool) = line.target() else {
+            panic!("{typed}")
+        };
+        let mut ui = Ui::with_streams(Invocation::Kt, Box::new(sink()), Box::new(sink()));
+
+        assert_eq!(words_for_kafka(&mut ui, tool, &mut line).join(" "), meant);
     }
-    let given = p.given().map(|(o, value)| match value {
-        Some(value) => format!("--{o} {value}"),
-        None => format!("--{o}"),
-    });
-    given.collect::<Vec<_>>().join(" ")
 }
 
 #[test]
-fn actions_and_names_need_no_dashes() {
-    let groups = script("kafka-share-groups");
-    assert_eq!(parsed_options(groups, "list"), "--list");
-    assert_eq!(parsed_options(groups, "describe jobs"), "--describe --group jobs");
-    assert_eq!(parsed_options(groups, "--describe jobs"), "--describe --group jobs");
-    assert_eq!(parsed_options(groups, "--delete list"), "--delete --group list");
-    assert_eq!(parsed_options(script("kafka-log-dirs"), ""), "--describe");
-}
-
-#[test]
-fn what_cannot_be_understood_is_named() {
-    let groups = script("kafka-share-groups");
-    let choice = "choose one action: list, describe, delete, reset-offsets or delete-offsets";
-    assert_eq!(parsed_options(groups, ""), choice);
-    assert_eq!(parsed_options(groups, "--list --delete"), choice);
-    assert_eq!(
-        parsed_options(groups, "--descibe x"),
-        "there is no option --descibe; did you mean --describe?"
-    );
-    assert_eq!(parsed_options(groups, "--group"), "--group needs a value");
-    assert_eq!(parsed_options(script("kafka-log-dirs"), "x"), "unexpected argument 'x'");
+fn a_script_needs_one_action() {
+    assert!(refusal("share-groups --group g").starts_with("choose one action: list, describe"));
+    assert!(refusal("share-groups list --describe").contains("a second action"));
+    assert!(refusal("features upgr").contains("there is no action 'upgr'"));
 }

@@ -1,89 +1,48 @@
-//! The canonical form of the spellings that releases have accepted.
+//! The spellings that a command takes besides those of its help.
 
-use kt_frame::dispatch::compat::syntax::Syntax;
-use kt_frame::dispatch::compat::*;
-use kt_frame::dispatch::registry;
+use kt_frame::dispatch::hints::guesses;
+use kt_frame::dispatch::{tokens, tree};
 
-const FILES: &str = "order.json";
-
-fn split(line: &str) -> Vec<String> {
-    line.split_whitespace().map(str::to_owned).collect()
-}
-
-fn read(line: &str) -> Canonical {
-    match canonical(&split(line), &split(FILES)) {
-        Ok(Meaning::Command(canonical)) => *canonical,
-        Ok(_) => panic!("{line} is no command"),
-        Err(refusal) => panic!("{line}: {refusal}"),
-    }
-}
-
-fn translated(line: &str) -> String {
-    let canonical = read(line);
-
-    with_command(canonical.target.name(), canonical.arguments).join(" ")
-}
-
-fn refusal(line: &str) -> String {
-    match canonical(&split(line), &split(FILES)) {
-        Ok(_) => panic!("{line} was accepted"),
-        Err(refusal) => refusal.to_string(),
-    }
-}
+use super::{arranged, read, refusal, split};
 
 /// Every command, with each of its verbs.
 fn all_commands() -> Vec<String> {
+    crate::support::install_parts();
     let mut names = Vec::new();
 
-    for target in registry::listed() {
-        let verbs = Syntax::of(target.name()).verbs;
-        names.extend(verbs.iter().map(|verb| format!("{} {}", target.name(), verb.name)));
-        if verbs.is_empty() {
-            names.push(target.name().to_owned());
+    for node in tree::all().get_subcommands() {
+        let verbs = node.get_subcommands();
+        names.extend(verbs.map(|verb| format!("{} {}", node.get_name(), verb.get_name())));
+        if !node.has_subcommands() {
+            names.push(node.get_name().to_owned());
         }
     }
     names
 }
 
-/// The line after its translation.
-fn line_of(text: &str) -> Line {
-    let Ok(Named::Command { name, arguments }) = find(&split(text)) else {
-        panic!("{text} is no command");
-    };
-
-    let mut line = Line::new(name, &arguments, &[]);
-    if let Some(other_command) = line.redirect() {
-        return line_of(&other_command.join(" "));
-    }
-    line.translate().unwrap_or_else(|mistake| panic!("{text}: {mistake}"));
-    line
-}
-
 #[test]
 fn every_command_takes_the_shared_options_before_and_after_its_name() {
-    crate::support::install_parts();
-
-    const RULES: [(&str, &str); 7] = [
-        ("help", "-h -v --yes"),
-        ("bootstrap-server", "-b host:1 -X a=b"),
-        ("output", "--json"),
-        ("context", "--context prod"),
-        ("from-time", "--last 10m"),
-        ("from-time", "--from-beginning"),
-        ("count", "--max-messages 1"),
+    const RULES: [(&str, &str); 6] = [
+        ("--help", "-h -v --yes --accept no-undo"),
+        ("--bootstrap-server", "-b host:1 -X a=b"),
+        ("--output", "--json"),
+        ("--context", "--context prod"),
+        ("--from-time", "--since 10m"),
+        ("--count", "--max-messages 1"),
     ];
 
     let commands = all_commands();
     assert!(commands.len() > 150);
 
     for name in commands {
-        let syntax = line_of(&name).syntax;
+        let bare = read(&format!("{name} --help"));
+        let has = |option| tokens::find(&bare.levels(), option).is_some();
 
-        for (_, options) in RULES.iter().filter(|(idea, _)| syntax.has(idea)) {
+        for (_, options) in RULES.iter().filter(|(idea, _)| has(idea)) {
             for text in [format!("{options} {name}"), format!("{name} {options}")] {
-                let line = line_of(&text);
+                let line = read(&text);
 
-                assert_eq!(line.syntax.name, syntax.name, "{text}");
+                assert_eq!(line.path(), bare.path(), "{text}");
                 assert!(line.options().all(|option| option.long.is_some()), "{text}");
             }
         }
@@ -91,49 +50,57 @@ fn every_command_takes_the_shared_options_before_and_after_its_name() {
 }
 
 #[test]
-fn kafkas_spelling_and_its_abbreviations_become_the_canonical_form() {
-    crate::support::install_parts();
-
+fn kafkas_spelling_and_getopts_become_claps() {
     for (typed, meant) in [
-        ("topics --create --topic t", "topics create --topic=t"),
+        ("topics --topic t --create", "topics create --topic t"),
         (
-            "kafka-topics.sh --cre -topic=t -p3",
-            "topics create --topic=t --partitions=3",
+            "kafka-topics.sh -create -topic=t -p3",
+            "topics create --topic t --partitions 3",
         ),
         ("run-class kafka.admin.TopicCommand --list", "topics list"),
-        ("topics --describe purge", "topics describe --kafka-order purge"),
+        ("topics --describe purge", "topics describe purge"),
         ("topics --create ls", "topics create ls"),
-        ("topics alter t --delete a.b", "topics alter t --delete a.b"),
-        ("consume -n1 -K:", "consume --count=1 --key-separator=:"),
-        ("consume -HFl5 -O-3", "consume --headers --follow --last=5 --offset=-3"),
-        ("consume -Hn 2 -K=", "consume --headers --count=2 --key-separator=="),
+        ("topics create rm", "topics create rm"),
+        ("topics alter t --delete a.b", "topics alter t --delete-config a.b"),
         (
-            "consume -Xa=b=c -n=1 -top t",
-            "consume --command-property=a=b=c --count=1 --topic=t",
+            "reassign-partitions --wait --execute",
+            "reassign-partitions execute --wait",
+        ),
+        (
+            "reassign-partitions plan --execute",
+            "reassign-partitions plan --execute",
+        ),
+        (
+            "consumer-groups --validate-regex=-a",
+            "consumer-groups validate-regex -- -a",
+        ),
+        ("consume -n1 -K:", "consume --count 1 --key-separator :"),
+        ("consume -HFl5 -O-3", "consume --headers --follow --last 5 --offset=-3"),
+        ("consume -Hn 2 -K=", "consume --headers --count 2 --key-separator ="),
+        ("consume -Xa=b=c -n=1", "consume --command-property a=b=c --count 1"),
+        ("produce t -k-v --header=--json", "produce t --key=-v --header=--json"),
+        ("dev -v -- app -b -h --json", "dev --verbose -- app -b -h --json"),
+        (
+            "perf-test producer -X a=b t --command-property c=d e=f",
+            "perf-test producer --command-property=a=b t --command-property=c=d --command-property=e=f",
         ),
     ] {
-        assert_eq!(translated(typed), meant);
+        assert_eq!(arranged(typed), meant);
     }
 }
 
 #[test]
 fn a_word_that_could_change_the_meaning_is_refused() {
-    crate::support::install_parts();
-
     for (typed, why) in [
         ("topics list --delete", "--delete is a second action"),
         ("topics --list --delete", "--delete is a second action"),
+        ("topics --delete=t", "--delete takes no value"),
         ("groups reset g --execute=false", "--execute takes no value"),
         ("groups reset g --execute false", "--execute takes no value"),
         (
             "groups reset g -t a b --to-latest",
             "'b' would be taken for another group",
         ),
-        ("topics delete t --delete-config a.b", "it is for 'alter'"),
-        ("share-groups delete g --topic t", "cannot be used with 'delete'"),
-        ("get-offsets --topic=", "--topic is empty"),
-        ("topics create t --part 3", "--part could be"),
-        ("consume t -e", "there is no option -e; omit it"),
     ] {
         assert!(refusal(typed).contains(why), "{typed}: {}", refusal(typed));
     }
@@ -141,29 +108,21 @@ fn a_word_that_could_change_the_meaning_is_refused() {
 
 #[test]
 fn a_harmless_word_gets_a_warning() {
-    crate::support::install_parts();
-
     for typed in [
         "topics delete t --if-exists=true",
         "topics delete t --if-exists --if-exists",
         "topics create t --if-not-exists true",
         "topics list --list",
         "topics list --dry-run",
+        "broker --port 0 --port 1",
         "transactions describe --transactional-id a --transactional-id b",
     ] {
         assert_eq!(read(typed).notes.warnings.len(), 1, "{typed}");
     }
-
-    assert_eq!(
-        read("share-groups list --verbose").notes.warnings_after_success.len(),
-        1
-    );
 }
 
 #[test]
 fn every_command_takes_the_shared_verbs() {
-    crate::support::install_parts();
-
     let pairs = [
         ("list", "ls"),
         ("show", "describe"),
@@ -176,62 +135,27 @@ fn every_command_takes_the_shared_verbs() {
     for name in all_commands() {
         for (verb, shared) in pairs {
             if let Some(noun) = name.strip_suffix(&format!(" {verb}")) {
-                assert_eq!(translated(&format!("{noun} {shared}")), translated(&name));
+                assert_eq!(arranged(&format!("{noun} {shared}")), arranged(&name));
             }
         }
     }
 }
 
 #[test]
-fn released_meanings_and_values_stay() {
-    crate::support::install_parts();
-
-    for line in [
-        "topics create rm",
-        "copy --to ./b --last 10m",
-        "dev -v -- app -b -h --json",
-        "ready --brokers 3",
-        "transactions -v",
-        "storage format -t id -c file -g",
-    ] {
-        assert_eq!(translated(line), line);
-    }
-
-    assert_eq!(
-        translated("produce t -k-v --header=--json"),
-        "produce t --key=-v --header=--json"
-    );
-    assert_eq!(
-        translated("consume t --json order.json --from 1h --last 5"),
-        "consume t --json-schema=order.json --from-time=1h --last=5"
-    );
-}
-
-#[test]
-fn shared_spellings_are_translated() {
-    crate::support::install_parts();
-
+fn an_alias_applies_only_where_the_command_has_no_other_meaning_for_it() {
     for (typed, meant) in [
-        ("-bhost:1 topic ls", "topics list --bootstrap-server=host:1"),
-        ("consume --json t -l10m", "consume --output=json t --from-time=10m ago"),
-        ("group -b host:1 rm a b", "groups delete --bootstrap-server=host:1 a b"),
-        ("broker ls", "brokers list"),
-        ("topics -o csv", "topics list --output=csv"),
-        ("get-offsets a b", "get-offsets --topic=a|b"),
-        ("backup restore b --rename r", "copy --from ./b --with all --rename r"),
-        ("configs set t --config a=b", "configs alter t --add-config=a=b"),
-        ("backups create nightly t", "copy --to ./nightly --topic t"),
+        ("-bhost:1 topic ls", "topics list --bootstrap-server host:1"),
+        ("group -b host:1 rm a b", "groups delete --bootstrap-server host:1 a b"),
+        ("topics -o csv", "topics list --output csv"),
+        ("configs set t --config a=b", "configs alter t --add-config a=b"),
+        ("consume t --until 5m", "consume t --until-time 5m"),
+        ("groups reset g --last 5m", "groups reset g --by-duration 5m"),
+        ("consume t --format %s", "consume t --format %s"),
+        ("ready --brokers 3", "ready --brokers 3"),
+        ("transactions -v", "transactions --version"),
     ] {
-        assert_eq!(translated(typed), meant);
+        assert_eq!(arranged(typed), meant);
     }
-}
-
-#[test]
-fn an_end_time_can_be_a_duration() {
-    crate::support::install_parts();
-
-    assert_eq!(translated("consume t --until 5m"), "consume t --until-time=5m ago");
-    assert_eq!(translated("consume t --until 5"), "consume t --until-time=5");
 }
 
 #[test]
@@ -287,6 +211,9 @@ fn a_wrong_guess_gets_a_command_with_the_users_arguments() {
             "group seek g -p 1 --to end",
             "kt groups reset g -p 1 --to-latest\nBut it has no option -p; see 'kt groups reset --help'.",
         ),
+        ("consume t --from-beg", "kt consume t --from-beginning"),
+        ("topics --cre --topic t", "kt topics --create --topic t"),
+        ("topics cre t", "kt topics create t"),
         ("tpoics lsit --jq .", "kt topics list --jq ."),
         ("topics create t --partitoins 3", "kt topics create t --partitions 3"),
         ("-C -t t -o beginning -e", "kt consume -t t --offset beginning"),

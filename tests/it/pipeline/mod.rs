@@ -20,20 +20,3 @@ fn with_registry(options: &str) -> (User, Broker, String) {
     user.write("person.avsc", PERSON);
     (user, broker, format!("--schema-registry http://127.0.0.1:{port}"))
 }
-
-#[test]
-fn abbreviations_keep_their_meaning() {
-    let user = User::of("127.0.0.1:1");
-    for (short, command) in [
-        ("e", "export"),
-        ("ex", "export"),
-        ("exp", "export"),
-        ("ap", "apply"),
-        ("du", "dump-log"),
-    ] {
-        assert_eq!(
-            user.succeed(&format!("kt {short} --help")),
-            user.succeed(&format!("kt {command} --help"))
-        );
-    }
-}

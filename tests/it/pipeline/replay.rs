@@ -41,7 +41,7 @@ fn newer_values_stay_and_only_real_tombstones_are_sent() {
     );
 
     user.fail("kt dead-letters resend dlq", "--accept overwritten-values");
-    user.succeed("kt dead-letters resend dlq --overwrite-newer --filter key=a --filter value=old");
+    user.succeed("kt dead-letters resend dlq --accept overwritten-values --filter key=a --filter value=old");
     assert_eq!(
         user.succeed("kt consume t -p 0 -O 5 --jq .value"),
         "current\nnull\nold\n"

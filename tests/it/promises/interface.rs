@@ -12,7 +12,13 @@ use crate::support::{root, tests_dir};
 type Interface = BTreeMap<String, BTreeSet<String>>;
 
 /// What has gone on purpose. The changelog has the upgrade step for each.
-const REMOVED: &[&str] = &["package kt broker", "package kt client"];
+const REMOVED: &[&str] = &[
+    "kt dead-letters --overwrite-newer",
+    "kt dead-letters list --overwrite-newer",
+    "kt dead-letters resend --overwrite-newer",
+    "package kt broker",
+    "package kt client",
+];
 
 fn read(file: &Path) -> String {
     fs::read_to_string(file).unwrap_or_else(|e| panic!("{}: {e}", file.display()))

@@ -168,9 +168,7 @@ fn two_clusters_with_one_name_stay_apart() {
     user.succeed(&format!(
         "kt context add prod {names}={prod} --protected && kt context add test {names}={test}"
     ));
-    user.succeed(
-        "echo x | kt produce t --context test && kt console-consumer t --context test --from-beginning --ma 1",
-    );
+    user.succeed("echo x | kt produce t --context test && kt console-consumer t --context test --from-beginning -n 1");
     user.fail(
         &format!("kt topics delete t {names}:9092={prod}"),
         "context 'prod' is protected",

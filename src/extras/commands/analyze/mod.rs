@@ -4,6 +4,7 @@ mod print;
 
 use std::time::Duration;
 
+use kt_frame::args::kind::OptionKind;
 use kt_frame::args::tool::Purpose;
 use kt_frame::args::{names, values};
 use kt_frame::cluster::{Access, Choice, Session, connect_deadline};
@@ -53,11 +54,11 @@ struct Args {
     topic: Option<String>,
     /// Read only about N of the newest records, evenly from all partitions, or those of the last 10m.
     #[arg(short, long, value_name = "N|DURATION", value_parser = values::last)]
-    last: Option<usize>,
+    last: Option<values::Last>,
     #[command(flatten)]
     range: RangeArgs,
     /// Without a topic: how long a topic must have been idle.
-    #[arg(long, value_name = "DURATION", default_value = "7d", value_parser = values::duration)]
+    #[arg(long, value_name = "DURATION", add = OptionKind::Duration, default_value = "7d", value_parser = values::duration)]
     #[arg(conflicts_with_all = ["name", "topic"])]
     idle: Duration,
     #[command(flatten)]
@@ -149,10 +150,16 @@ impl Verb for Args {
         let formats = self.formats.read()?;
 
         if let Some(topic) = self.name.or(self.topic) {
+            let from_time = values::Last::start_ms(self.last, self.range.from_time)?;
+
             return Ok(Request::Topic(Box::new(OfTopic {
                 topic,
-                scope: self.range.scope()?,
-                last: self.last,
+                scope: RangeArgs {
+                    from_time,
+                    ..self.range
+                }
+                .scope()?,
+                last: self.last.and_then(values::Last::records),
                 formats,
             })));
         }
@@ -176,15 +183,15 @@ impl Verb for Args {
         let choice = session.choose(ui)?;
 
         match request {
-            Request::Topic(request) => analyze_topic(ui, choice, &request).await,
-            Request::Unused { idle } => list_unused(ui, choice, idle).await,
+            Request::Topic(request) => analyze_topic(ui, session, choice, &request).await,
+            Request::Unused { idle } => list_unused(ui, session, choice, idle).await,
         }
     }
 }
 
-async fn analyze_topic(ui: &mut Ui, choice: Choice, request: &OfTopic) -> CliResult {
+async fn analyze_topic(ui: &mut Ui, session: &Session, choice: Choice, request: &OfTopic) -> CliResult {
     let selection = reading::selection(ui, &request.formats, choice.props())?;
-    let clients = Clients::open(ui, choice, Access::Read).await?;
+    let clients = Clients::open(ui, session, choice, Access::Read).await?;
     let source = pass::source(ui, &clients, &request.topic, request.scope).await?;
 
     let mut pass = Pass::over(&source).await.map_err(failed)?;
@@ -213,8 +220,8 @@ async fn analyze_topic(ui: &mut Ui, choice: Choice, request: &OfTopic) -> CliRes
     edits::fail_with(found.gaps, "the figures lack these records")
 }
 
-async fn list_unused(ui: &mut Ui, choice: Choice, idle: Duration) -> CliResult {
-    let Clients { admin, props } = Clients::open(ui, choice, Access::Read).await?;
+async fn list_unused(ui: &mut Ui, session: &Session, choice: Choice, idle: Duration) -> CliResult {
+    let Clients { admin, props } = Clients::open(ui, session, choice, Access::Read).await?;
     let admin = admin.with_timeout(connect_deadline::limit(&ui.common, &props)?);
     let survey = ui
         .waiting("asking the brokers", unused::survey(&admin, idle))

@@ -8,8 +8,8 @@ mod report;
 mod schemas;
 
 use kt_frame::args::tool::Purpose;
-use kt_frame::definition::{Command, Effect, Standalone};
-use kt_frame::process::runtime;
+use kt_frame::cluster::Session;
+use kt_frame::definition::{Command, Effect, Runtime, Verb};
 use kt_frame::process::system;
 use kt_frame::{CliError, CliResult, Ui};
 
@@ -34,13 +34,22 @@ pub(crate) static COMMAND: Command = Command {
         "There is a finding, or a scenario could not be evaluated.",
     ],
     effect: Effect::Exclusive,
-    ..Command::standalone::<Args>()
+    ..Command::of::<Args>()
 };
 
-impl Standalone for Args {
-    fn run(self, ui: &mut Ui) -> CliResult {
+impl Verb for Args {
+    type Request = Self;
+
+    const CONNECTS: bool = false;
+    const RUNTIME: Runtime = Runtime::AllThreads;
+
+    fn request(self, _: &Ui) -> CliResult<Self> {
+        Ok(self)
+    }
+
+    async fn run(ui: &mut Ui, _: &Session, args: Self) -> CliResult {
         let words = ui.command_line.clone();
-        runtime::block_on_all(run(ui, self, &words))?
+        run(ui, args, &words).await
     }
 }
 
@@ -59,7 +68,6 @@ pub async fn run(ui: &mut Ui, args: Args, words: &[String]) -> CliResult {
 }
 
 async fn run_all(ui: &mut Ui, mut args: Args, words: &[String]) -> CliResult {
-    args.output.apply(ui)?;
     let seed = args.seed.unwrap_or_else(rand::random);
     let mut report = Report::begin(args.junit.clone(), words, seed, args.seeds)?;
 

@@ -6,9 +6,9 @@ use std::time::Duration;
 use clap::ArgGroup;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use kt_chaos::{InputFile, Options, Scenario};
+use kt_frame::args::kind::OptionKind;
 use kt_frame::args::time::parse_duration;
 use kt_frame::server;
-use kt_frame::ui::OutputArgs;
 use kt_frame::{CliError, CliResult};
 use kt_pipeline::expect::Ignored;
 
@@ -60,16 +60,14 @@ pub struct Args {
     #[arg(long, value_name = "N", default_value = "1", value_parser = clap::value_parser!(u32).range(1..))]
     pub(super) seeds: u32,
     /// How long the application may make no progress before it counts as stuck.
-    #[arg(long, value_name = "DURATION", default_value = "60s", value_parser = parse_duration)]
+    #[arg(long, value_name = "DURATION", add = OptionKind::Duration, default_value = "60s", value_parser = parse_duration)]
     timeout: Duration,
     /// How long output may still arrive after the application has committed all input.
-    #[arg(long, value_name = "DURATION", default_value = "1s", value_parser = parse_duration)]
+    #[arg(long, value_name = "DURATION", add = OptionKind::Duration, default_value = "1s", value_parser = parse_duration)]
     settle: Duration,
     /// Also write the results as JUnit XML.
     #[arg(long, value_name = "FILE")]
     pub(super) junit: Option<PathBuf>,
-    #[command(flatten)]
-    pub(super) output: OutputArgs,
     /// The application, with its arguments. It gets the variables of 'kt dev', such as BOOTSTRAP_SERVERS.
     #[arg(last = true, required = true)]
     command: Vec<String>,

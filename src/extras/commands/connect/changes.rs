@@ -1,5 +1,6 @@
 //! The commands that change connectors. Each plans all its steps before it makes the first, and prints their edits.
 
+use kt_frame::cluster::Session;
 use kt_frame::cluster::workers::Connect;
 use kt_frame::process::shutdown;
 use kt_frame::ui::edits;
@@ -30,7 +31,7 @@ fn plan(names: Vec<String>, step: impl Fn(&str) -> Result<Step, Error>) -> CliRe
 }
 
 /// Returns the names of the connectors. `idle` is said if nothing changes.
-fn make(ui: &mut Ui, connect: &Connect, steps: &[Step], idle: &str) -> CliResult<Vec<String>> {
+fn make(ui: &mut Ui, session: &Session, connect: &Connect, steps: &[Step], idle: &str) -> CliResult<Vec<String>> {
     let (workers, mut objections) = (&connect.workers, Vec::new());
     for step in steps {
         objections.extend(
@@ -40,7 +41,7 @@ fn make(ui: &mut Ui, connect: &Connect, steps: &[Step], idle: &str) -> CliResult
         );
     }
     edits::fail_with(objections, "nothing was changed")?;
-    let gate = connect.gate(ui)?;
+    let gate = connect.gate(ui, session)?;
     shutdown::report_progress(|| "some changes may have been made".to_owned());
     let (mut done, mut failures) = (Vec::new(), Vec::new());
     let spinner = ui.progress(Work::Waiting("changing the connectors"));
@@ -59,17 +60,17 @@ fn make(ui: &mut Ui, connect: &Connect, steps: &[Step], idle: &str) -> CliResult
         }
     }
     drop(spinner);
-    ui.announce(|ui| ui.session().print_edits(ui, &done))?;
+    ui.announce(|ui| session.print_edits(ui, &done))?;
     if !failures.is_empty() {
         return Err(CliError::failed(failures.join("\n")));
     }
-    if done.is_empty() && !ui.session().is_dry_run() {
+    if done.is_empty() && !session.is_dry_run() {
         ui.print_err(idle)?;
     }
     Ok(steps.iter().map(|step| step.name.clone()).collect())
 }
 
-pub fn create(ui: &mut Ui, connect: &Connect, name: &str, spec: &Spec, replace: bool) -> CliResult {
+pub fn create(ui: &mut Ui, session: &Session, connect: &Connect, name: &str, spec: &Spec, replace: bool) -> CliResult {
     let before = connect.workers.definition(name)?;
     if before.is_some() && !replace {
         return Err(CliError::failed(format!(
@@ -78,15 +79,21 @@ pub fn create(ui: &mut Ui, connect: &Connect, name: &str, spec: &Spec, replace: 
     }
     let after = spec.over(before.as_ref());
     let step = Step::define(&connect.workers, name, before, Some(after))?;
-    make(ui, connect, &[step], "the connector already has this config").map(drop)
+    make(ui, session, connect, &[step], "the connector already has this config").map(drop)
 }
 
-pub fn delete(ui: &mut Ui, connect: &Connect, names: Vec<String>) -> CliResult {
+pub fn delete(ui: &mut Ui, session: &Session, connect: &Connect, names: Vec<String>) -> CliResult {
     let steps = plan(names, |name| Step::delete(&connect.workers, name))?;
-    make(ui, connect, &steps, "nothing to delete").map(drop)
+    make(ui, session, connect, &steps, "nothing to delete").map(drop)
 }
 
-pub fn aim(ui: &mut Ui, connect: &Connect, chosen: Chosen, target: Target) -> CliResult<Vec<String>> {
+pub fn aim(
+    ui: &mut Ui,
+    session: &Session,
+    connect: &Connect,
+    chosen: Chosen,
+    target: Target,
+) -> CliResult<Vec<String>> {
     let steps = plan(chosen.names(&connect.workers)?, |name| {
         Step::aim(&connect.workers, name, target)
     })?;
@@ -95,11 +102,12 @@ pub fn aim(ui: &mut Ui, connect: &Connect, chosen: Chosen, target: Target) -> Cl
         (_, Target::Running) => "nothing is paused or stopped".to_owned(),
         _ => format!("{} already", target.name()),
     };
-    make(ui, connect, &steps, &idle)
+    make(ui, session, connect, &steps, &idle)
 }
 
 pub fn restart(
     ui: &mut Ui,
+    session: &Session,
     connect: &Connect,
     chosen: Chosen,
     failed: bool,
@@ -117,10 +125,16 @@ pub fn restart(
         chosen.names(&connect.workers)?
     };
     let steps = plan(names, |name| Step::restart(&connect.workers, name, which))?;
-    make(ui, connect, &steps, idle)
+    make(ui, session, connect, &steps, idle)
 }
 
-pub fn offsets(ui: &mut Ui, connect: &Connect, name: &str, wanted: Option<Vec<Offset>>) -> CliResult {
+pub fn offsets(
+    ui: &mut Ui,
+    session: &Session,
+    connect: &Connect,
+    name: &str,
+    wanted: Option<Vec<Offset>>,
+) -> CliResult {
     let step = Step::offsets(&connect.workers, name, wanted)?;
-    make(ui, connect, &[step], "the connector already has these offsets").map(drop)
+    make(ui, session, connect, &[step], "the connector already has these offsets").map(drop)
 }

@@ -7,14 +7,15 @@ mod trial;
 
 use std::path::PathBuf;
 
+use kt_frame::args::kind::OptionKind;
 use kt_frame::args::opts;
 use kt_frame::args::tool::Purpose;
+use kt_frame::cluster::Session;
 use kt_frame::cluster::route::RouteArgs;
 use kt_frame::cluster::workers::{Connect, Running};
 use kt_frame::cluster::{Choice, ConnectionOptions};
-use kt_frame::definition::{self, Standalone, Subcommand};
+use kt_frame::definition::{self, Effect, Subcommand, Verb};
 use kt_frame::process::shutdown;
-use kt_frame::ui::OutputArgs;
 use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::connect::Target;
 
@@ -24,6 +25,7 @@ pub use self::show::{CONNECTOR, CONNECTORS, MISTAKES, OFFSETS, PLUGINS, SETTINGS
 
 pub(crate) static COMMAND: definition::Command = definition::Command {
     name: "connect",
+    aliases: &["connectors"],
     about: "Inspect and manage the connectors of any Kafka Connect cluster\n\n\
         A context can hold the workers' URLs and credentials: connect.url, \
         connect.basic.auth.user.info=NAME:PASSWORD, and connect.ssl.truststore.location and related settings. \
@@ -85,12 +87,25 @@ pub(crate) static COMMAND: definition::Command = definition::Command {
             ..Subcommand::printing("connect validate", &[&MISTAKES])
         },
     ],
-    ..definition::Command::standalone::<Args>()
+    effect: Effect::Other,
+    ..definition::Command::of::<Args>()
 };
 
-impl Standalone for Args {
-    fn run(self, ui: &mut Ui) -> CliResult {
-        definition::run_to_end(run(ui, self))
+impl Verb for Args {
+    type Request = Self;
+
+    const CONNECTS: bool = false;
+
+    fn default_format(&self) -> Option<&'static str> {
+        matches!(self.command, Command::Try(_)).then_some("jsonl")
+    }
+
+    fn request(self, _: &Ui) -> CliResult<Self> {
+        Ok(self)
+    }
+
+    async fn run(ui: &mut Ui, session: &Session, args: Self) -> CliResult {
+        run(ui, session, args).await
     }
 }
 
@@ -112,15 +127,13 @@ pub struct Args {
     #[arg(long, global = true)]
     yes: bool,
     /// How long to wait for workers that rebalance or do not respond, e.g. 60s or 5m.
-    #[arg(long, value_name = "DURATION", global = true)]
+    #[arg(long, value_name = "DURATION", add = OptionKind::Duration, global = true)]
     wait: Option<String>,
     #[command(flatten)]
     route: RouteArgs,
     /// Only validate, and preview what would change.
     #[arg(long, global = true)]
     dry_run: bool,
-    #[command(flatten)]
-    output: OutputArgs,
 }
 
 #[derive(Debug, clap::Subcommand)]
@@ -216,7 +229,7 @@ enum Command {
 }
 
 impl Args {
-    fn choice(&self, ui: &mut Ui) -> CliResult<Choice> {
+    fn choice(&self, ui: &mut Ui, session: &Session) -> CliResult<Choice> {
         if self.wait.is_some() {
             ui.common.remove(opts::WAIT);
             ui.common.set(opts::WAIT, self.wait.clone());
@@ -229,13 +242,13 @@ impl Args {
             overrides: self.route.properties()?,
             ..ConnectionOptions::default()
         };
-        let choice = Choice::in_context(ui, &ui.session(), self.context.as_deref(), given)?;
+        let choice = Choice::in_context(ui, session, self.context.as_deref(), given)?;
         choice.require_cluster_of_context(ui)?;
         Ok(choice)
     }
 
-    fn connect(&self, ui: &mut Ui) -> CliResult<Connect> {
-        let choice = self.choice(ui)?;
+    fn connect(&self, ui: &mut Ui, session: &Session) -> CliResult<Connect> {
+        let choice = self.choice(ui, session)?;
         let is_given = self.context.is_some() || self.command_config.is_some();
         Connect::choose(ui, &choice, self.connect_url.as_deref(), is_given)
     }
@@ -243,27 +256,24 @@ impl Args {
 
 /// # Errors
 /// The workers do not answer or refuse, a config is invalid, or a connector does not get to run.
-pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
+pub async fn run(ui: &mut Ui, session: &Session, args: Args) -> CliResult {
     if let Command::Try(trial) = &args.command {
-        ui.set_format("jsonl")?;
-        args.output.apply(ui)?;
-        let choice = args.choice(ui)?;
+        let choice = args.choice(ui, session)?;
         return trial::run(ui, trial, choice.props());
     }
 
-    args.output.apply(ui)?;
-    let connect = &args.connect(ui)?;
+    let connect = &args.connect(ui, session)?;
     let workers = &connect.workers;
     let is_change = match &args.command {
         Command::List { .. } | Command::Describe { .. } | Command::Plugins { .. } | Command::Validate(_) => false,
         Command::Offsets { set, reset, .. } => set.is_some() || *reset,
         _ => true,
     };
-    ui.session().begin_action(ui, is_change, args.dry_run);
+    session.begin_action(ui, is_change, args.dry_run);
     shutdown::report_progress(|| "nothing was changed".to_owned());
     shutdown::catch_if_interruptible()?;
     if is_change {
-        connect.check_protection(ui)?;
+        connect.check_protection(ui, session)?;
     }
     match args.command {
         Command::List { failed } => show::list(ui, workers, failed),
@@ -273,7 +283,7 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
             show_secrets,
             running,
         } => {
-            let end = running.wait(ui, workers, std::slice::from_ref(&name));
+            let end = running.wait(ui, session, workers, std::slice::from_ref(&name));
             show::describe(ui, workers, &name, trace, show_secrets).and(end)
         }
         Command::Create {
@@ -287,15 +297,15 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
             if let Some(target) = state.as_deref().and_then(Target::named) {
                 (spec.definition.target, spec.sets_target) = (target, true);
             }
-            changes::create(ui, connect, &name, &spec, replace)?;
-            running.wait(ui, workers, &[name])
+            changes::create(ui, session, connect, &name, &spec, replace)?;
+            running.wait(ui, session, workers, &[name])
         }
-        Command::Delete { names } => changes::delete(ui, connect, names),
-        Command::Pause(chosen) => changes::aim(ui, connect, chosen, Target::Paused).map(drop),
-        Command::Stop(chosen) => changes::aim(ui, connect, chosen, Target::Stopped).map(drop),
+        Command::Delete { names } => changes::delete(ui, session, connect, names),
+        Command::Pause(chosen) => changes::aim(ui, session, connect, chosen, Target::Paused).map(drop),
+        Command::Stop(chosen) => changes::aim(ui, session, connect, chosen, Target::Stopped).map(drop),
         Command::Resume { chosen, running } => {
-            let names = changes::aim(ui, connect, chosen, Target::Running)?;
-            running.wait(ui, workers, &names)
+            let names = changes::aim(ui, session, connect, chosen, Target::Running)?;
+            running.wait(ui, session, workers, &names)
         }
         Command::Restart {
             chosen,
@@ -303,13 +313,17 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
             task,
             running,
         } => {
-            let names = changes::restart(ui, connect, chosen, failed, task)?;
-            running.wait(ui, workers, &names)
+            let names = changes::restart(ui, session, connect, chosen, failed, task)?;
+            running.wait(ui, session, workers, &names)
         }
         Command::Offsets { name, .. } if !is_change => show::offsets(ui, workers, &name),
-        Command::Offsets { name, set, .. } => {
-            changes::offsets(ui, connect, &name, set.as_deref().map(file::offsets).transpose()?)
-        }
+        Command::Offsets { name, set, .. } => changes::offsets(
+            ui,
+            session,
+            connect,
+            &name,
+            set.as_deref().map(file::offsets).transpose()?,
+        ),
         Command::Plugins { class: Some(class), .. } => show::settings(ui, workers, &class),
         Command::Plugins { class: None, all } => show::plugins(ui, workers, all),
         Command::Try(_) => unreachable!("it needs no workers"),

@@ -1,5 +1,6 @@
 //! `kt copy`: copies topics between clusters and backups.
 
+pub(crate) mod forms;
 #[cfg_attr(not(feature = "schemas"), path = "no_registry.rs")]
 mod registry;
 mod run;
@@ -15,12 +16,12 @@ use kt_copy::backup::Recipient;
 use kt_copy::meter::Gauge;
 use kt_copy::{Mask, NewerKeys, Options, Start, With};
 use kt_frame::args::configs::pairs;
+use kt_frame::args::kind::OptionKind;
 use kt_frame::args::time;
 use kt_frame::args::tool::Purpose;
-use kt_frame::cluster::{Access, ServerArgs};
-use kt_frame::definition::{self, Command, Standalone};
+use kt_frame::cluster::{Access, Session};
+use kt_frame::definition::{Command, Effect, Verb};
 use kt_frame::server::backup::KeyArgs;
-use kt_frame::ui::OutputArgs;
 use kt_frame::ui::table::{self, Shape};
 use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::plan::Reviewer;
@@ -51,16 +52,25 @@ pub(crate) static COMMAND: Command = Command {
         ),
     ],
     shapes: &[&COPIED, &COMPARED],
-    exit_codes: [
-        "All records have arrived, or would after a dry run.",
-        "A check failed, records or the offsets of a group are missing, or --verify has found a difference.",
-    ],
-    ..Command::standalone::<Args>()
+    exit_codes: EXIT_CODES,
+    effect: Effect::Other,
+    ..Command::of::<Args>()
 };
 
-impl Standalone for Args {
-    fn run(self, ui: &mut Ui) -> CliResult {
-        definition::run_to_end(run(ui, self))
+const EXIT_CODES: [&str; 2] = [
+    "All records have arrived, or would after a dry run.",
+    "A check failed, records or the offsets of a group are missing, or --verify has found a difference.",
+];
+
+impl Verb for Args {
+    type Request = Self;
+
+    fn request(self, _: &Ui) -> CliResult<Self> {
+        Ok(self)
+    }
+
+    async fn run(ui: &mut Ui, session: &Session, args: Self) -> CliResult {
+        run(ui, session, args).await
     }
 }
 
@@ -86,10 +96,10 @@ pub struct Args {
     #[arg(long, value_name = "DURATION|N", group = "start")]
     last: Option<String>,
     /// Only records from this time on.
-    #[arg(long, value_name = "TIME", group = "start", allow_hyphen_values = true)]
+    #[arg(long, value_name = "TIME", add = OptionKind::Time, group = "start", allow_hyphen_values = true)]
     from_time: Option<String>,
     /// Only records before this time.
-    #[arg(long, value_name = "TIME", conflicts_with = "follow", allow_hyphen_values = true)]
+    #[arg(long, value_name = "TIME", add = OptionKind::Time, conflicts_with = "follow", allow_hyphen_values = true)]
     until_time: Option<String>,
     /// Only records that match this filter, as in 'kt consume'. May be repeated.
     #[arg(long, value_name = "CONDITION")]
@@ -122,7 +132,7 @@ pub struct Args {
     #[command(flatten)]
     keys: KeyArgs,
     /// Prune the backup as it is written: keep records for this long, such as 30d.
-    #[arg(long, value_name = "DURATION", value_parser = parse_keep)]
+    #[arg(long, value_name = "DURATION", add = OptionKind::Duration, value_parser = parse_keep)]
     keep: Option<Duration>,
     /// Rate limit in bytes per second, such as 10MB.
     #[arg(long, value_name = "RATE", value_parser = kt_ops::words::parse_rate)]
@@ -165,10 +175,6 @@ pub struct Args {
     /// The same for the target.
     #[arg(long, value_name = "URL")]
     to_registry: Option<String>,
-    #[command(flatten)]
-    server: ServerArgs,
-    #[command(flatten)]
-    output: OutputArgs,
 }
 
 pub static COPIED: Shape = Shape {
@@ -303,19 +309,20 @@ fn is_relative(text: Option<&str>, now: DateTime<Utc>) -> bool {
 
 /// # Errors
 /// A check fails, or not everything has arrived.
-pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
-    args.output.apply(ui)?;
+pub async fn run(ui: &mut Ui, session: &Session, mut args: Args) -> CliResult {
+    args.topics.take_words();
     let started = Utc::now();
     args.options(started)?;
-    if args.server.is_given() && args.from.is_some() && args.to.is_some() {
+    if session.options().is_given() && args.from.is_some() && args.to.is_some() {
         return Err(CliError::usage(
             "--from and --to name both sides; give properties with --from-config and --to-config",
         ));
     }
-    let current = args.server.choose(ui)?;
+    let current = session.choose(ui)?;
     side::limit_route(ui, [args.from.as_deref(), args.to.as_deref()])?;
     let from = Side::open(
         ui,
+        session,
         args.from.as_deref(),
         args.from_config.as_deref(),
         &current,
@@ -323,7 +330,15 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
     )
     .await?;
     let access = Access::change_if(args.changes_target());
-    let to = Side::open(ui, args.to.as_deref(), args.to_config.as_deref(), &current, access).await?;
+    let to = Side::open(
+        ui,
+        session,
+        args.to.as_deref(),
+        args.to_config.as_deref(),
+        &current,
+        access,
+    )
+    .await?;
     if !to.is_backup() && (args.compress.is_some() || !args.encrypt_to.is_empty() || args.keep.is_some()) {
         return Err(CliError::usage(
             "--compress, --encrypt-to and --keep need a backup as the target, such as --to ./backup",
@@ -336,7 +351,7 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
     }
 
     let configs = pairs::parse(ui, &args.config)?.into_iter().collect();
-    let registries = Registries::new(&args, &from, &to)?;
+    let registries = Registries::new(ui, &args, &from, &to)?;
     if args.verify {
         let options = Options {
             configs,
@@ -345,6 +360,6 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
         return verify::run(ui, &args, options, [&from, &to], &registries).await;
     }
     run::Run::new(&args, started, configs, from, to, &registries)
-        .run(ui)
+        .run(ui, session)
         .await
 }

@@ -13,7 +13,7 @@ pub struct Registries {
 }
 
 impl Registries {
-    pub fn new(args: &Args, from: &Side, to: &Side) -> CliResult<Self> {
+    pub fn new(_: &kt_frame::Ui, args: &Args, from: &Side, to: &Side) -> CliResult<Self> {
         let has_registry = |side: &Side| {
             side.props()
                 .is_some_and(|props| props.contains_key("schema.registry.url"))

@@ -51,7 +51,7 @@ fn properties(side: &Side, url: Option<&str>) -> Option<Properties> {
 
 impl Registries {
     /// Schemas go along if that is asked for, or if the sides do not share a registry.
-    pub fn new(args: &Args, from: &Side, to: &Side) -> CliResult<Self> {
+    pub fn new(ui: &kt_frame::Ui, args: &Args, from: &Side, to: &Side) -> CliResult<Self> {
         let (source, target) = (
             properties(from, args.from_registry.as_deref()),
             properties(to, args.to_registry.as_deref()),
@@ -77,7 +77,7 @@ impl Registries {
         if let Some(target) = &target
             && goes_along
             && args.changes_target()
-            && !args.server.has_yes()
+            && !ui.has_yes()
         {
             registry::check_protection(target)?;
         }

@@ -9,7 +9,7 @@ use chrono::{DateTime, Utc};
 use kt_copy::backup::{BackupOptions, Keys};
 use kt_copy::meter::Gauge;
 use kt_copy::{Ending, Handover, Job, Options, SCHEMAS_TOPIC, SchemaTranslator, Shortfall, Source, Summary, Target};
-use kt_frame::cluster::{changes, connect_deadline};
+use kt_frame::cluster::{Session, changes, connect_deadline};
 use kt_frame::process::shutdown::{self, ShutdownSignal};
 use kt_frame::ui::edits;
 use kt_frame::ui::progress::{self, Progress, Work};
@@ -105,7 +105,7 @@ impl<'a> Run<'a> {
         }
     }
 
-    pub async fn run(mut self, ui: &mut Ui) -> CliResult {
+    pub async fn run(mut self, ui: &mut Ui, session: &Session) -> CliResult {
         let mut state = match &self.to {
             Side::Cluster(target) => state_dir(ui, &target.admin, self.args.dry_run)?,
             Side::Backup(_) => None,
@@ -116,7 +116,7 @@ impl<'a> Run<'a> {
             .transpose()?;
         state = state.or_else(|| Some(scratch.as_ref()?.path().to_owned()));
 
-        ui.session().begin_change_with_rows(ui, self.args.dry_run);
+        session.begin_change_with_rows(ui, self.args.dry_run);
         self.reviewer = Reviewer {
             consent: ui.consent(),
             ask: ui.person(),

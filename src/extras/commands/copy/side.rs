@@ -7,7 +7,7 @@ use kt_copy::backup::Place;
 use kt_copy::{Cluster, Source};
 use kt_frame::args::opts::{PROPERTY, ROUTE};
 use kt_frame::cluster::contexts_file::Contexts;
-use kt_frame::cluster::{Access, Choice, ConnectionOptions};
+use kt_frame::cluster::{Access, Choice, ConnectionOptions, Session};
 use kt_frame::server::backup::KeyArgs;
 use kt_frame::{CliError, CliResult, Ui};
 
@@ -52,6 +52,7 @@ pub fn limit_route(ui: &mut Ui, names: [Option<&str>; 2]) -> CliResult {
 impl Side {
     pub async fn open(
         ui: &mut Ui,
+        session: &Session,
         name: Option<&str>,
         config_file: Option<&str>,
         current: &Choice,
@@ -83,11 +84,11 @@ impl Side {
             ..ConnectionOptions::default()
         };
         let choice = if name.is_some() {
-            Choice::in_context(ui, &ui.session(), context, given)?
+            Choice::in_context(ui, session, context, given)?
         } else {
             current.clone()
         };
-        let target = choice.open(ui, access)?;
+        let target = choice.open(ui, session, access)?;
         let admin = target.admin(ui).await?;
         let mut props = target.connect.props.clone();
         props.set("bootstrap.servers", target.bootstrap_servers());

@@ -12,6 +12,9 @@ use crate::errors::copy_failed;
 
 #[derive(Debug, clap::Args)]
 pub struct TopicArgs {
+    /// The topics to copy.
+    #[arg(value_name = "TOPIC", value_parser = kt_frame::args::names::parse, value_delimiter = ',')]
+    names: Vec<String>,
     /// A topic to copy. May be repeated. Of a backup, the default is all.
     #[arg(long, value_name = "TOPIC", value_parser = kt_frame::args::names::parse, value_delimiter = ',')]
     topic: Vec<String>,
@@ -55,6 +58,17 @@ fn gave_up(why: String) -> CliError {
 }
 
 impl TopicArgs {
+    /// From here on, it makes no difference how a topic was named.
+    pub fn take_words(&mut self) {
+        self.topic.append(&mut self.names);
+    }
+
+    pub fn default_to_all(&mut self) {
+        if self.names.is_empty() && self.topic.is_empty() {
+            self.include.get_or_insert_with(|| ".*".to_owned());
+        }
+    }
+
     /// Of a backup, the default is all topics.
     fn include(&self, is_backup: bool) -> Option<&str> {
         let default = (is_backup && self.topic.is_empty()).then_some(".*");

@@ -4,6 +4,7 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use kt_datagen::{Clock, Options, Setting};
+use kt_frame::args::kind::OptionKind;
 use kt_frame::args::names;
 use kt_frame::args::values::{self, InvalidValue};
 use kt_frame::records::formats::{FormatArgs, FormatName};
@@ -69,14 +70,15 @@ pub(super) struct Args {
     #[arg(long, value_name = "SHARE", value_parser = parse_share, help_heading = TIMES)]
     late: Option<f64>,
     /// Maximum delay of late records. The minimum is half of it.
-    #[arg(long, value_name = "DURATION", default_value = "10m", value_parser = values::duration)]
+    #[arg(long, value_name = "DURATION", add = OptionKind::Duration, default_value = "10m", value_parser = values::duration)]
     #[arg(requires = "late", help_heading = TIMES)]
     late_by: Duration,
     /// The timestamp of the first record. By default each has the present time.
     #[arg(long, value_name = "TIME", value_parser = values::time_ms, allow_hyphen_values = true, help_heading = TIMES)]
+    #[arg(add = OptionKind::Time)]
     start_time: Option<i64>,
     /// With --start-time or --seed, the time between two records: by default that of --rate, or 1ms.
-    #[arg(long, value_name = "DURATION", value_parser = values::duration, help_heading = TIMES)]
+    #[arg(long, value_name = "DURATION", add = OptionKind::Duration, value_parser = values::duration, help_heading = TIMES)]
     time_step: Option<Duration>,
     #[command(flatten)]
     formats: FormatArgs,

@@ -120,7 +120,7 @@ impl Verb for Args {
         let models = inputs.models(false)?;
 
         let mut options = request.options.clone();
-        let clients = open_cluster(ui, &choice, &request, &mut options).await?;
+        let clients = open_cluster(ui, session, &choice, &request, &mut options).await?;
 
         let mut generator =
             Generator::new(models.key.clone(), models.value.clone(), options.clone()).map_err(failed)?;
@@ -189,6 +189,7 @@ impl Verb for Args {
 /// Connects if the records go to a topic, or if a rule takes its values from one. Replaces such rules with the values.
 async fn open_cluster(
     ui: &Ui,
+    session: &Session,
     choice: &Choice,
     request: &Request,
     options: &mut Options,
@@ -200,7 +201,7 @@ async fn open_cluster(
     if request.prints && !reads_keys {
         return Ok(None);
     }
-    let clients = Clients::open(ui, choice.clone(), Access::change_if(!request.prints)).await?;
+    let clients = Clients::open(ui, session, choice.clone(), Access::change_if(!request.prints)).await?;
 
     for setting in settings {
         if let Rule::KeysOf(topic) = &setting.rule {

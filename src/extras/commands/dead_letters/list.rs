@@ -10,6 +10,7 @@ use super::survey::{self, Query, SurveyArgs};
 
 pub(super) static COMMAND: Command = Command {
     name: "dead-letters list",
+    has_long_flag: true,
     about: "Count dead letters by origin, cause and state",
     examples: &[("kt dead-letters list TOPIC", "Count dead letters by origin and cause")],
     shapes: &[&GROUPS],

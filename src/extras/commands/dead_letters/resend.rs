@@ -18,6 +18,7 @@ use crate::errors::failed;
 
 pub(super) static COMMAND: Command = Command {
     name: "dead-letters resend",
+    has_long_flag: true,
     about: "Replay each pending dead letter once to its original topic",
     examples: &[
         (

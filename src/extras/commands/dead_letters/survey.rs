@@ -41,9 +41,6 @@ pub(super) struct SurveyArgs {
     /// Replay to this topic in place of the origin, such as one group's retry topic.
     #[arg(long, value_name = "TOPIC", value_parser = names::parse)]
     to: Option<String>,
-    /// The same as --accept overwritten-values.
-    #[arg(long, hide = true)]
-    overwrite_newer: bool,
     /// Maximum number of replays per record.
     #[arg(long, value_name = "N", default_value_t = DEFAULT_MAX_ATTEMPTS, value_parser = values::whole_number::<u32>)]
     max_attempts: u32,
@@ -90,7 +87,7 @@ impl SurveyArgs {
             max_attempts: self.max_attempts,
             is_for_replay,
             to: self.to,
-            overwrites_newer: self.overwrite_newer,
+            overwrites_newer: false,
         };
 
         Ok(Query {
@@ -107,9 +104,9 @@ impl Query {
     pub async fn run(mut self, ui: &mut Ui, session: &Session, access: Access) -> CliResult<Survey> {
         let choice = session.choose(ui)?;
         self.letters.selection.decoders = reading::selection(ui, &self.formats, choice.props())?.decoders;
-        self.letters.overwrites_newer |= !ui.consent().checks(HarmId::OVERWRITTEN_VALUES);
+        self.letters.overwrites_newer = !ui.consent().checks(HarmId::OVERWRITTEN_VALUES);
 
-        let clients = Clients::open(ui, choice, access).await?;
+        let clients = Clients::open(ui, session, choice, access).await?;
         let source = pass::source(ui, &clients, &self.topic, self.scope).await?;
 
         let bar = ui.progress(Work::Described(0));

@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::time::Duration;
 
+use kt_frame::args::kind::OptionKind;
 use kt_frame::args::{names, values};
 use kt_frame::records::formats::FormatArgs;
 use kt_frame::records::reading::{FilterArgs, RangeArgs};
@@ -44,10 +45,10 @@ pub(super) struct Args {
     #[arg(long, value_name = "GROUP", value_parser = names::parse)]
     caught_up: Vec<String>,
     /// How long to wait for what is missing, 10s by default. With '-- COMMAND', from its end.
-    #[arg(long, value_name = "DURATION", value_parser = values::duration)]
+    #[arg(long, value_name = "DURATION", add = OptionKind::Duration, value_parser = values::duration)]
     within: Option<Duration>,
     /// Once the expectation is met, keep watching this long for a record that violates it.
-    #[arg(long = "for", value_name = "DURATION", value_parser = values::duration)]
+    #[arg(long = "for", value_name = "DURATION", add = OptionKind::Duration, value_parser = values::duration)]
     hold: Option<Duration>,
     /// Also write the result as JUnit's XML.
     #[arg(long, value_name = "FILE")]

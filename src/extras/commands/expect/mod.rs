@@ -101,7 +101,7 @@ impl Verb for Args {
         let topics = request.task.place.topics.clone();
         let mut judge = Judge::new(selection, request.expectation);
         let start = Instant::now();
-        let findings = check(ui, choice, request.task, &mut judge).await;
+        let findings = check(ui, session, choice, request.task, &mut judge).await;
 
         let mut report = Report {
             topics,
@@ -144,8 +144,14 @@ fn save_junit(file: Option<&str>, report: &Report) -> CliResult {
     }
 }
 
-async fn check(ui: &mut Ui, choice: Choice, task: Task, judge: &mut Judge) -> CliResult<Vec<Finding>> {
-    let Clients { admin, props } = Clients::open(ui, choice, Access::Read).await?;
+async fn check(
+    ui: &mut Ui,
+    session: &Session,
+    choice: Choice,
+    task: Task,
+    judge: &mut Judge,
+) -> CliResult<Vec<Finding>> {
+    let Clients { admin, props } = Clients::open(ui, session, choice, Access::Read).await?;
     let admin = admin.with_timeout(connect_deadline::limit(&ui.common, &props)?);
     let mut watch = Watch::begin(admin, &props, task.place).await.map_err(failed)?;
 

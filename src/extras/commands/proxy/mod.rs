@@ -10,12 +10,11 @@ use kt_broker::control::ProxyFaults;
 use kt_client::config::Address;
 use kt_formats::wire::api::ApiKey;
 use kt_frame::args::tool::Purpose;
-use kt_frame::cluster::{Access, ServerArgs, protection};
-use kt_frame::definition::{self, Command, Standalone};
-use kt_frame::process::runtime;
+use kt_frame::cluster::{Access, Session, protection};
+use kt_frame::definition::{self, Command, Runtime, Verb};
 use kt_frame::process::system;
 use kt_frame::server::{LogArgs, StopCondition};
-use kt_frame::ui::{Format, OutputArgs};
+use kt_frame::ui::Format;
 use kt_frame::{CliError, CliResult, Ui};
 use kt_proxy::{Fault, Operator, Options};
 use tokio::sync::mpsc;
@@ -39,12 +38,20 @@ pub(crate) static COMMAND: Command = Command {
     shapes: &[&ENTRIES],
     exit_codes: definition::SERVER_EXIT_CODES,
     effect: definition::Effect::Exclusive,
-    ..Command::standalone::<Args>()
+    ..Command::of::<Args>()
 };
 
-impl Standalone for Args {
-    fn run(self, ui: &mut Ui) -> CliResult {
-        runtime::block_on_all(run(ui, self))?
+impl Verb for Args {
+    type Request = Self;
+
+    const RUNTIME: Runtime = Runtime::AllThreads;
+
+    fn request(self, _: &Ui) -> CliResult<Self> {
+        Ok(self)
+    }
+
+    async fn run(ui: &mut Ui, session: &Session, args: Self) -> CliResult {
+        run(ui, session, args).await
     }
 }
 
@@ -71,10 +78,6 @@ pub struct Args {
     /// Also accept 'kt broker-ctl fail', 'drop' and 'delay' over HTTP, at this address.
     #[arg(long, value_name = "HOST:PORT")]
     control: Option<String>,
-    #[command(flatten)]
-    server: ServerArgs,
-    #[command(flatten)]
-    output: OutputArgs,
 }
 
 #[derive(Debug, Default)]
@@ -100,8 +103,7 @@ impl Operator for Faults {
 }
 
 /// Runs the proxy until SIGINT or SIGTERM.
-pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
-    args.output.apply(ui)?;
+pub async fn run(ui: &mut Ui, session: &Session, args: Args) -> CliResult {
     if ui.format() == Format::Csv {
         return Err(CliError::usage("requests do not fit into CSV; use -o jsonl"));
     }
@@ -110,7 +112,7 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
     let mut stop_condition = StopCondition::new(false)?;
     let (log, mut entries) = mpsc::channel(QUEUED_ENTRIES);
     tokio::select! {
-        started = start(ui, &args, args.log.then_some(log)) => started?,
+        started = start(ui, session, &args, args.log.then_some(log)) => started?,
         () = stop_condition.wait() => return Ok(()),
     }
     loop {
@@ -129,9 +131,9 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
     Ok(())
 }
 
-async fn start(ui: &mut Ui, args: &Args, log: Option<mpsc::Sender<kt_proxy::Entry>>) -> CliResult {
-    let target = args.server.choose(ui)?.open(ui, Access::Read)?;
-    let protector = match args.read_only || args.server.has_yes() {
+async fn start(ui: &mut Ui, session: &Session, args: &Args, log: Option<mpsc::Sender<kt_proxy::Entry>>) -> CliResult {
+    let target = session.choose(ui)?.open(ui, session, Access::Read)?;
+    let protector = match args.read_only || session.options().has_yes() {
         true => None,
         false => protection::protector(&target.connect)?,
     };

@@ -8,7 +8,7 @@ use kt_formats::wire::ErrorCode;
 use kt_frame::args::argparse::{Command, Invoked, Program, Spec};
 use kt_frame::args::opts::{BOOTSTRAP_SERVER, DRY_RUN};
 use kt_frame::args::tool::{Grammar, Line, Purpose};
-use kt_frame::cluster::{Choice, ConnectionOptions, properties_file};
+use kt_frame::cluster::{ConnectionOptions, Session, properties_file};
 use kt_frame::ui::Format;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Opt, Tool, Ui, runs};
@@ -91,12 +91,12 @@ fn say(ui: &mut Ui, line: &str) -> CliResult {
     Ok(())
 }
 
-async fn run(ui: &mut Ui, line: Line) -> CliResult {
+async fn run(ui: &mut Ui, session: &Session, line: Line) -> CliResult {
     let Invoked { options, .. } = PROGRAM.read(ui, &line)?;
     let Some(file) = options.value(WORKER_CONFIG).filter(|file| !file.trim().is_empty()) else {
         return Err(PROGRAM.refuse(ui, "--worker-config must be specified and non-blank")?);
     };
-    let access = ui.session().begin_action(ui, true, options.has(DRY_RUN));
+    let access = session.begin_action(ui, true, options.has(DRY_RUN));
     let props = properties_file::read(ui.dialect(), file)
         .map_err(|e| misconfigured(ui.worded(format!("Unable to read worker config at {file}"), e.full_text())))?;
     say(ui, "Parsed arguments and loaded worker properties\nSubcommand: create")?;
@@ -118,7 +118,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
             "Failed to create new KafkaAdminClient: the worker's properties have no bootstrap.servers",
         ));
     }
-    let target = Choice::new(ui, given)?.open(ui, access)?;
+    let target = session.choose_with(ui, given)?.open(ui, session, access)?;
     let admin = target
         .admin_without_warnings()
         .await

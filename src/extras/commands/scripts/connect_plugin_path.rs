@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use kt_connect::plugin_path::{self, Change, Declared, Location};
 use kt_frame::args::argparse::{Command, Invoked, Namespace, Program, Spec};
 use kt_frame::args::tool::{Grammar, Line, Purpose, Tool};
+use kt_frame::cluster::Session;
 use kt_frame::cluster::properties_file;
 use kt_frame::ui::Format;
 use kt_frame::ui::table::{self, Shape, Sheet};
@@ -129,7 +130,7 @@ fn locations(ui: &Ui, options: &Namespace) -> CliResult<Vec<PathBuf>> {
     Ok(all)
 }
 
-async fn run(ui: &mut Ui, line: Line) -> CliResult {
+async fn run(ui: &mut Ui, _: &Session, line: Line) -> CliResult {
     let Invoked { command, options, .. } = PROGRAM.read(ui, &line)?;
     if ![opt::PLUGIN_LOCATION, opt::PLUGIN_PATH, opt::WORKER_CONFIG]
         .iter()

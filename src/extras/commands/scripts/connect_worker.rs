@@ -5,6 +5,7 @@ use kt_connect::{Access, Mode, Worker};
 use kt_formats::text;
 use kt_frame::args::help;
 use kt_frame::args::tool::{Grammar, Line, Purpose, Tool};
+use kt_frame::cluster::Session;
 use kt_frame::cluster::properties_file;
 use kt_frame::process::shutdown::ShutdownSignal;
 use kt_frame::server::LogArgs;
@@ -43,12 +44,12 @@ pub static STANDALONE: Tool = Tool {
 const WORKER_EXIT: u8 = 2;
 const CONNECTOR_EXIT: u8 = 3;
 
-async fn distributed(ui: &mut Ui, line: Line) -> CliResult {
+async fn distributed(ui: &mut Ui, _: &Session, line: Line) -> CliResult {
     let usage = "USAGE: connect-distributed.sh [-daemon] connect-distributed.properties";
     run(ui, line, Mode::Distributed, usage).await
 }
 
-async fn standalone(ui: &mut Ui, line: Line) -> CliResult {
+async fn standalone(ui: &mut Ui, _: &Session, line: Line) -> CliResult {
     let usage = "USAGE: connect-standalone.sh [-daemon] connect-standalone.properties [connector1.properties \
                  connector2.json ...]";
     run(ui, line, Mode::Standalone, usage).await

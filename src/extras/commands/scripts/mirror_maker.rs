@@ -5,6 +5,7 @@ use kt_frame::args::argparse::Spec;
 use kt_frame::args::extensions::take_value;
 use kt_frame::args::help;
 use kt_frame::args::tool::{Grammar, Line, Purpose, Tool};
+use kt_frame::cluster::Session;
 use kt_frame::cluster::properties_file;
 use kt_frame::process::shutdown::ShutdownSignal;
 use kt_frame::server::LogArgs;
@@ -120,7 +121,7 @@ impl Options {
     }
 }
 
-async fn run(ui: &mut Ui, line: Line) -> CliResult {
+async fn run(ui: &mut Ui, _: &Session, line: Line) -> CliResult {
     let options = match Options::parse(ui, line.words) {
         Ok(Some(options)) => options,
         Ok(None) => {

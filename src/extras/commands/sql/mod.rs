@@ -12,9 +12,9 @@ use std::path::PathBuf;
 
 use bytesize::ByteSize;
 use kt_frame::args::tool::Purpose;
-use kt_frame::cluster::ServerArgs;
-use kt_frame::definition::{Command, Effect, Standalone};
-use kt_frame::ui::OutputArgs;
+use kt_frame::cluster::Session;
+use kt_frame::definition::{Command, Effect, Runtime, Verb};
+use kt_frame::{CliResult, Ui};
 
 #[cfg(feature = "sql")]
 pub use self::shell::run;
@@ -41,12 +41,20 @@ pub(crate) static COMMAND: Command = Command {
         ("kt sql -f FILE --to-flink", "Print a job for Apache Flink"),
     ],
     effect: Effect::Exclusive,
-    ..Command::standalone::<Args>()
+    ..Command::of::<Args>()
 };
 
-impl Standalone for Args {
-    fn run(self, ui: &mut kt_frame::Ui) -> kt_frame::CliResult {
-        run(ui, self)
+impl Verb for Args {
+    type Request = Self;
+
+    const RUNTIME: Runtime = Runtime::None;
+
+    fn request(self, _: &Ui) -> CliResult<Self> {
+        Ok(self)
+    }
+
+    async fn run(ui: &mut Ui, session: &Session, args: Self) -> CliResult {
+        run(ui, session, args)
     }
 }
 
@@ -96,10 +104,6 @@ pub struct Args {
     /// The default is schema.registry.url in the properties file or the context, then `SCHEMA_REGISTRY_URL`.
     #[arg(long, value_name = "URL")]
     schema_registry: Option<String>,
-    #[command(flatten)]
-    server: ServerArgs,
-    #[command(flatten)]
-    output: OutputArgs,
 }
 
 /// `None` for all records.
@@ -119,6 +123,6 @@ fn parse_memory(text: &str) -> Result<usize, String> {
 /// # Errors
 /// Always.
 #[cfg(not(feature = "sql"))]
-pub fn run(_: &mut kt_frame::Ui, _: Args) -> kt_frame::CliResult {
+pub fn run(_: &mut Ui, _: &Session, _: Args) -> CliResult {
     Err(kt_frame::parts::without_sql())
 }

@@ -5,28 +5,27 @@ use std::time::Duration;
 
 use kt_client::ConnectConfig;
 use kt_formats::text;
-use kt_frame::cluster::{Access, protection};
+use kt_frame::cluster::{Access, Session, protection};
 use kt_frame::process::runtime;
 use kt_frame::process::shutdown::{self, ShutdownSignal, interruptible};
 use kt_frame::records::registry;
 use kt_frame::ui::progress::{self, Work};
 use kt_frame::{CliError, CliResult, Ui};
-use kt_sql::{Answer, Options, Session, Statement};
+use kt_sql::{Answer, Options, Statement};
 
 use super::{Args, print, prompt};
 
 pub struct Shell {
-    pub session: Session,
+    pub session: kt_sql::Session,
     connect: ConnectConfig,
     to_flink: bool,
 }
 
 /// # Errors
 /// A statement or a job fails. The statements after it do not run.
-pub fn run(ui: &mut Ui, args: Args) -> CliResult {
+pub fn run(ui: &mut Ui, session: &Session, args: Args) -> CliResult {
     ui.stop_at_closed_pipe();
 
-    args.output.apply(ui)?;
     let script = match (&args.statements, &args.file) {
         (Some(statements), _) => Some(statements.clone()),
         (_, Some(file)) if file.as_os_str() != "-" => Some(text::read_file(file)?),
@@ -34,17 +33,17 @@ pub fn run(ui: &mut Ui, args: Args) -> CliResult {
         _ => Some(text::read_stdin()?),
     };
     match script {
-        Some(script) => runtime::block_on_all(interruptible(run_script(ui, &args, &script)))?,
-        None => runtime::block_on_all(async { prompt::run(Shell::open(ui, &args, true)?, ui).await })?,
+        Some(script) => runtime::block_on_all(interruptible(run_script(ui, session, &args, &script)))?,
+        None => runtime::block_on_all(async { prompt::run(Shell::open(ui, session, &args, true)?, ui).await })?,
     }
 }
 
-async fn run_script(ui: &mut Ui, args: &Args, script: &str) -> CliResult {
+async fn run_script(ui: &mut Ui, session: &Session, args: &Args, script: &str) -> CliResult {
     let statements = kt_sql::parse(script)?;
     if statements.is_empty() {
         return Err(CliError::usage("there is no statement; try 'kt sql \"SHOW TOPICS\"'"));
     }
-    let (mut shell, mut signal) = (Shell::open(ui, args, false)?, ShutdownSignal::listen()?);
+    let (mut shell, mut signal) = (Shell::open(ui, session, args, false)?, ShutdownSignal::listen()?);
     // Before the first one runs.
     shell.check_protection(ui, &statements)?;
     if statements.iter().any(Statement::writes) {
@@ -78,13 +77,13 @@ async fn run_script(ui: &mut Ui, args: &Args, script: &str) -> CliResult {
 }
 
 impl Shell {
-    fn open(ui: &mut Ui, args: &Args, is_prompt: bool) -> CliResult<Self> {
-        let mut choice = args.server.choose(ui)?;
+    fn open(ui: &mut Ui, session: &Session, args: &Args, is_prompt: bool) -> CliResult<Self> {
+        let mut choice = session.choose(ui)?;
         if is_prompt {
             // A cluster that is away fails a statement, and not the session.
             choice = choice.waiting_by_itself();
         }
-        let target = choice.open(ui, Access::Read)?;
+        let target = choice.open(ui, session, Access::Read)?;
         let mut props = target.connect.props.clone();
         props.set("bootstrap.servers", target.bootstrap_servers());
         if let Some(url) = args.schema_registry.clone().or_else(|| registry::known_url(&props)) {
@@ -104,7 +103,7 @@ impl Shell {
             ..Options::new(props.clone(), progress::tell)
         };
         Ok(Self {
-            session: Session::new(options)?,
+            session: kt_sql::Session::new(options)?,
             connect: ConnectConfig {
                 props,
                 ..target.connect

@@ -11,10 +11,10 @@ use kt_ops::plan::Resource;
 
 use super::{Numbered, line, manages_cluster, target};
 use crate::args::opts;
-use crate::cluster::ServerArgs;
+use crate::cluster::Session;
 use crate::{CliResult, Ui};
 
-pub(super) fn check(ui: &Ui, server: &ServerArgs, commands: &[Numbered<Vec<String>>]) -> Result<(), Numbered<String>> {
+pub(super) fn check(ui: &Ui, session: &Session, commands: &[Numbered<Vec<String>>]) -> Result<(), Numbered<String>> {
     let changes: Vec<_> = commands
         .iter()
         .take_while(|(_, words)| is_predictable(words))
@@ -29,7 +29,7 @@ pub(super) fn check(ui: &Ui, server: &ServerArgs, commands: &[Numbered<Vec<Strin
     let mut touched = BTreeSet::new();
 
     for (number, words) in changes {
-        let preview = Preview::of(ui, server, words);
+        let preview = Preview::of(ui, session, words);
         let named = names_in(words);
         let is_independent = touched.is_disjoint(&named) && touched.is_disjoint(&preview.changed);
 
@@ -85,14 +85,13 @@ struct Preview {
 }
 
 impl Preview {
-    fn of(ui: &Ui, server: &ServerArgs, words: &[String]) -> Self {
-        let session = ui.session();
+    fn of(ui: &Ui, session: &Session, words: &[String]) -> Self {
         let found = Found::default();
         let mut silent = ui.for_preview(found.clone());
-        server.hand_down(words, &mut silent.common);
+        session.options().hand_down(words, &mut silent.common);
 
         session.begin_dry_run(&mut silent);
-        let end = accept_harms(&mut silent, ui).and_then(|()| line::run_silently(&mut silent, words).result);
+        let end = accept_harms(&mut silent, ui).and_then(|()| line::run_silently(&mut silent, session, words).result);
         let outcomes = session.dry_run_gate().map(|gate| gate.take_dry_run_outcomes());
 
         let mut preview = Self {

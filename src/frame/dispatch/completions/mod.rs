@@ -16,16 +16,17 @@ use kt_client::net::route;
 use kt_formats::printable;
 use quoting::Line;
 
-use super::compat::{self, released, vocabulary};
+use super::arrange::Line as Arranged;
+use super::tokens::{self, Token};
 use super::tree::{self, Deprecated};
-use super::{multicall, registry};
+use super::{aliases, multicall, registry};
 use crate::args::configs;
 use crate::args::configs::EntityType;
 use crate::args::tool::Purpose;
 use crate::args::tool::Tool;
 use crate::cluster::contexts_file::Contexts;
-use crate::cluster::{Access, Choice, ConnectionOptions, Target};
-use crate::definition::{Command, Standalone};
+use crate::cluster::{Access, Choice, ConnectionOptions, Session, Target};
+use crate::definition::{Command, Effect, Runtime, Verb};
 use crate::process::files::write_atomically;
 use crate::process::runtime;
 use crate::{CliError, CliResult, Dialect, Invocation, Opt, Ui};
@@ -35,12 +36,23 @@ pub static COMMAND: Command = Command {
     about: "Print the completion script of a shell",
     purpose: Purpose::Setup,
     examples: &[("kt completions bash", "Print the script for bash")],
-    ..Command::standalone::<Args>()
+    effect: Effect::Other,
+    ..Command::of::<Args>()
 };
 
-impl Standalone for Args {
-    fn run(self, ui: &mut Ui) -> CliResult {
-        run(ui, &self)
+impl Verb for Args {
+    type Request = Self;
+
+    const CONNECTS: bool = false;
+    const HAS_FORMATS: bool = false;
+    const RUNTIME: Runtime = Runtime::None;
+
+    fn request(self, _: &Ui) -> CliResult<Self> {
+        Ok(self)
+    }
+
+    async fn run(ui: &mut Ui, _: &Session, args: Self) -> CliResult {
+        run(ui, &args)
     }
 }
 
@@ -143,7 +155,7 @@ fn prefer_words(command: clap::Command) -> clap::Command {
 
 /// The commands, with the forms that are handled before clap's parser runs.
 fn of_kt() -> clap::Command {
-    let root = tree::sorted(tree::with_released_options(Deprecated::Hidden));
+    let root = tree::sorted(tree::flattened(Deprecated::Hidden));
     let visible = root.get_subcommands().filter(|command| !command.is_hide_set());
     let names: Vec<String> = visible.map(|command| command.get_name().to_owned()).collect();
 
@@ -153,20 +165,12 @@ fn of_kt() -> clap::Command {
         .arg(clap::arg!(--all "List all commands"))
         .arg(clap::arg!(--json "Describe all commands as JSON"));
 
-    let is_global = |arg: &&clap::Arg| {
-        arg.get_long()
-            .is_some_and(|long| long != "help" && vocabulary::is_global(&format!("--{long}")))
-    };
-    let typical = root.find_subcommand("brokers").into_iter();
-    let globals: Vec<_> = typical
-        .flat_map(clap::Command::get_arguments)
-        .filter(is_global)
-        .cloned()
-        .collect();
+    let globals = tree::global_options();
+    let globals = globals.get_arguments().filter(|arg| arg.get_long() != Some("help"));
 
     root.disable_help_subcommand(true)
         .subcommand(help)
-        .args(globals)
+        .args(globals.map(|arg| add_completer(arg.clone().global(false), "")))
         .mut_subcommand("broker", |broker| {
             broker.subcommand(clap::Command::new("list").about("The same as 'kt brokers list'"))
         })
@@ -197,7 +201,7 @@ fn of_topic_and_then(keys: Values) -> ArgValueCompleter {
         let words = words();
         let finished = words.get(1..words.len().saturating_sub(1)).unwrap_or_default();
 
-        let found = if compat::names_entity(finished) {
+        let found = if names_entity(finished) {
             candidates(keys, prefix)
         } else {
             Vec::new()
@@ -213,6 +217,9 @@ pub(super) fn add_completer(arg: clap::Arg, noun: &str) -> clap::Arg {
     let value_name = arg.get_value_names().and_then(|names| names.first());
     let value_name = value_name.map_or("", |name| name.as_str());
 
+    // In `kt connect`, for example, `--config` takes no configs of topics.
+    let has_own_names = registry::command(noun).is_some() && registry::script(noun).is_none();
+
     let values = match (noun, arg.get_long(), value_name) {
         ("broker-ctl", None, "COMMAND") => return arg.add(of_control_commands()),
         ("chaos" | "dev", None, "COMMAND") => return arg.add(ArgValueCompleter::new(PathCompleter::any())),
@@ -226,7 +233,7 @@ pub(super) fn add_completer(arg: clap::Arg, noun: &str) -> clap::Arg {
         (_, _, "USER") => Some(Values::Users),
         (_, _, "OPERATION") => Some(Values::Words(OPERATIONS)),
         ("groups" | "consumer-groups", _, "STATES") => Some(Values::Words(GROUP_STATES)),
-        (_, Some(long), _) if released::has_entry(noun) || ["context", "output"].contains(&long) => values_of(long),
+        (_, Some(long), _) if !has_own_names || ["context", "output"].contains(&long) => values_of(long),
         _ => None,
     };
 
@@ -243,11 +250,29 @@ fn words() -> Vec<String> {
         return words;
     }
 
-    if let [_, finished @ .., _] = &mut words[..] {
-        compat::spell_out(finished);
-        compat::put_verb_first(finished);
+    // The shell counts the words.
+    if let [_, finished @ .., _] = &mut words[..]
+        && let Some(line) = Arranged::read(finished)
+    {
+        let arranged = [line.path(), tokens::join(&line.tokens)].concat();
+
+        if arranged.len() == finished.len() {
+            finished.clone_from_slice(&arranged);
+        }
     }
     words
+}
+
+/// Whether the words of an unfinished line name a topic or another entity yet.
+fn names_entity(words: &[String]) -> bool {
+    let is_entity = |token: &Token| {
+        let name = token.long().unwrap_or_default().trim_end_matches("-defaults");
+        let is_type = EntityType::ALL.iter().any(|entity_type| entity_type.option() == name);
+
+        matches!(token, Token::Word(_)) || is_type || ["entity-name", "entity-default"].contains(&name)
+    };
+
+    Arranged::read(words).is_some_and(|line| line.tokens.iter().any(is_entity))
 }
 
 /// The words as they were typed, without quotes.
@@ -365,23 +390,20 @@ pub fn of_contexts() -> ArgValueCompleter {
 }
 
 /// Completes the words without dashes: first an action, then what it applies to.
-pub fn of_words(tool: &'static Tool) -> Option<ArgValueCompleter> {
-    if tool.verbs.is_empty() && tool.subject.is_none() {
-        return None;
-    }
-    Some(ArgValueCompleter::new(move |prefix: &OsStr| {
+pub fn of_words(tool: &'static Tool) -> ArgValueCompleter {
+    ArgValueCompleter::new(move |prefix: &OsStr| {
         let words = words();
         let has_action = tool.verbs.iter().any(|verb| {
             words
                 .iter()
-                .any(|word| vocabulary::verbs(word).contains(&verb.name) || word.trim_start_matches('-') == verb.name)
+                .any(|word| aliases::verbs(word).contains(&verb.name) || word.trim_start_matches('-') == verb.name)
         });
         if has_action || tool.verbs.is_empty() {
-            let values = tool.subject.and_then(|subject| values_of(subject.name));
+            let values = tool.subjects.first().and_then(|subject| values_of(subject.name));
             return values.map_or_else(Vec::new, |values| candidates(values, prefix));
         }
         matching(tool.verbs.iter().map(|verb| verb.name.to_owned()), prefix)
-    }))
+    })
 }
 
 /// Completes the commands of `kt broker-ctl`, and the names in them.
@@ -549,7 +571,10 @@ fn target() -> Option<Target> {
     let choice = Choice::find(Dialect::Kt, value("context"), given).ok()?;
     // A warning would garble the line that is being typed.
     let silent = Ui::with_streams(Invocation::Kt, Box::new(std::io::sink()), Box::new(std::io::sink()));
-    choice.waiting_by_itself().open(&silent, Access::Read).ok()
+    choice
+        .waiting_by_itself()
+        .open(&silent, &Session::default(), Access::Read)
+        .ok()
 }
 
 fn cache_file(values: Values, servers: &str) -> Option<PathBuf> {

@@ -10,9 +10,8 @@ use kt_broker::Cluster;
 use kt_broker::control::{Answer, Command as Control, View};
 use kt_formats::files::ScratchDir;
 use kt_frame::args::tool::Purpose;
-use kt_frame::cluster::{BOOTSTRAP_VARIABLE, CONFIG_VARIABLE};
-use kt_frame::definition::{self, Effect, Standalone};
-use kt_frame::process::runtime;
+use kt_frame::cluster::{BOOTSTRAP_VARIABLE, CONFIG_VARIABLE, Session};
+use kt_frame::definition::{self, Effect, Runtime, Verb};
 use kt_frame::process::shutdown::ShutdownSignal;
 use kt_frame::process::system;
 use kt_frame::{CliError, CliResult, Ui};
@@ -31,12 +30,22 @@ pub(crate) static COMMAND: definition::Command = definition::Command {
         ("kt tour replication", "See a cluster replace a dead broker"),
     ],
     effect: Effect::Exclusive,
-    ..definition::Command::standalone::<Args>()
+    ..definition::Command::of::<Args>()
 };
 
-impl Standalone for Args {
-    fn run(self, ui: &mut Ui) -> CliResult {
-        runtime::block_on_all(run(ui, self))?
+impl Verb for Args {
+    type Request = Self;
+
+    const CONNECTS: bool = false;
+    const HAS_FORMATS: bool = false;
+    const RUNTIME: Runtime = Runtime::AllThreads;
+
+    fn request(self, _: &Ui) -> CliResult<Self> {
+        Ok(self)
+    }
+
+    async fn run(ui: &mut Ui, _: &Session, args: Self) -> CliResult {
+        run(ui, args).await
     }
 }
 

@@ -13,6 +13,7 @@ use crate::commands::acls;
 
 pub(super) static COMMAND: Command = Command {
     name: "acls add",
+    has_long_flag: true,
     about: "Allow or deny operations on resources",
     examples: &[
         (

@@ -12,6 +12,7 @@ use crate::commands::acls;
 
 pub(super) static COMMAND: Command = Command {
     name: "acls list",
+    has_long_flag: true,
     about: "List ACLs: all, or those of some resources or principals",
     examples: &[
         ("kt acls list orders", "Show the ACLs that name a topic"),
@@ -32,8 +33,8 @@ struct Args {
     /// Only the ACLs of this principal, such as User:alice. Also: --user alice.
     #[arg(long, value_name = "PRINCIPAL", value_parser = parse_principal, num_args = 0..=1)]
     principal: Option<Vec<Principal>>,
-    /// What `--user` stands for.
-    #[arg(long, value_name = "USER", value_parser = kt_frame::args::names::parse_user, hide = true)]
+    /// Only the ACLs of this user.
+    #[arg(long = "user", value_name = "USER", value_parser = kt_frame::args::names::parse_user, hide = true)]
     of_user: Vec<String>,
     #[command(flatten)]
     resources: ResourceArgs,

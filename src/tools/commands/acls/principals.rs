@@ -22,7 +22,7 @@ pub(super) async fn remove(
     is_forced: bool,
 ) -> CliResult {
     let removals = attend(ui, admin, async |front| request.plan(admin, front).await).await?;
-    super::remove::review(ui, admin, &removals, is_forced).await?;
+    super::remove::review(ui, session, admin, &removals, is_forced).await?;
 
     let mut removed = Vec::new();
     for removal in &removals {

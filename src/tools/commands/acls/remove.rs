@@ -17,6 +17,7 @@ use crate::front;
 
 pub(super) static COMMAND: Command = Command {
     name: "acls remove",
+    has_long_flag: true,
     about: "Remove single ACLs, or all ACLs of resources or principals",
     examples: &[
         (
@@ -115,7 +116,7 @@ impl Verb for Args {
         match request.removal {
             Removal::Rules(removal) => {
                 let removals = acls::plan_removal(ui, &admin, &removal).await?;
-                review(ui, &admin, &removals, request.is_forced).await?;
+                review(ui, session, &admin, &removals, request.is_forced).await?;
 
                 let mut removed = Vec::new();
                 for removal in &removals {
@@ -155,11 +156,12 @@ fn check_principals(selection: &Selection) -> CliResult {
 /// Asks once for all resources, so that a refusal leaves all of them as they are.
 pub(super) async fn review(
     ui: &mut Ui,
+    session: &Session,
     admin: &Admin,
     removals: &[kt_ops::acls::Removal],
     is_forced: bool,
 ) -> CliResult {
-    if removals.is_empty() || ui.has_yes() || ui.session().is_dry_run() {
+    if removals.is_empty() || ui.has_yes() || session.is_dry_run() {
         return Ok(());
     }
     if !ui.can_ask() {

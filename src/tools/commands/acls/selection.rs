@@ -5,6 +5,7 @@
 
 use kt_client::admin::{AclOperation, AclResourceType, PatternType, Principal};
 use kt_client::topic_name;
+use kt_frame::args::kind::OptionKind;
 use kt_frame::args::names;
 use kt_frame::{CliError, CliResult, Ui};
 use kt_java::lang::trim;
@@ -44,21 +45,26 @@ pub(super) struct ResourceArgs {
     topic: Vec<String>,
     /// A group.
     #[arg(short, long, value_name = "GROUP", value_parser = names::parse, group = RESOURCE)]
+    #[arg(add = OptionKind::Resource)]
     group: Vec<String>,
     /// The cluster itself.
     #[arg(long, group = RESOURCE)]
+    #[arg(add = OptionKind::Resource)]
     cluster: bool,
     /// literal, prefixed, any (both) or match (all that apply).
     #[arg(long, value_name = "TYPE", value_parser = parse_pattern_type)]
     resource_pattern_type: Option<PatternType>,
     /// A transactional id.
     #[arg(long, value_name = "ID", value_parser = names::parse, group = RESOURCE, help_heading = RARE)]
+    #[arg(add = OptionKind::Resource)]
     transactional_id: Vec<String>,
     /// A delegation token.
     #[arg(long, value_name = "ID", value_parser = names::parse, group = RESOURCE, help_heading = RARE)]
+    #[arg(add = OptionKind::Resource)]
     delegation_token: Vec<String>,
     /// A user, for CreateTokens and DescribeTokens.
     #[arg(long, value_name = "PRINCIPAL", value_parser = names::parse, group = RESOURCE, help_heading = RARE)]
+    #[arg(add = OptionKind::Resource)]
     user_principal: Vec<String>,
 }
 

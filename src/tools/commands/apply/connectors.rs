@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use kt_client::admin::Admin;
 use kt_frame::args::names;
 use kt_frame::cluster::Choice;
+use kt_frame::cluster::Session;
 use kt_frame::cluster::workers::Connect;
 use kt_frame::cluster::workers::Running;
 use kt_frame::{CliResult, Ui};
@@ -70,16 +71,16 @@ impl Connectors {
         self.steps.iter().flat_map(|step| step.edits.clone()).collect()
     }
 
-    pub fn check_protection(&self, ui: &Ui) -> CliResult {
+    pub fn check_protection(&self, ui: &Ui, session: &Session) -> CliResult {
         if self.steps.is_empty() {
             Ok(())
         } else {
-            self.connect.check_protection(ui)
+            self.connect.check_protection(ui, session)
         }
     }
 
     /// With `--wait-running`, waits for all connectors of the files or the plan that are meant to run, changed or not.
-    pub fn wait(&self, ui: &mut Ui, args: &ConnectorArgs, wanted: &DesiredState) -> CliResult {
+    pub fn wait(&self, ui: &mut Ui, session: &Session, args: &ConnectorArgs, wanted: &DesiredState) -> CliResult {
         let running = wanted
             .connectors
             .iter()
@@ -90,6 +91,7 @@ impl Connectors {
             .iter()
             .filter(|step| step.leaves_running() && !wanted.connectors.contains_key(&step.name));
         names.extend(changed.map(|step| step.name.clone()));
-        args.running.wait(ui, &self.connect.workers, &Vec::from_iter(names))
+        args.running
+            .wait(ui, session, &self.connect.workers, &Vec::from_iter(names))
     }
 }

@@ -2,7 +2,7 @@
 
 use kt_client::admin::Admin;
 use kt_frame::args::names;
-use kt_frame::cluster::{Access, Choice, Source};
+use kt_frame::cluster::{Access, Choice, Session, Source};
 use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::apply::desired_state::{DesiredState, Kind};
 use kt_ops::apply::drift::{self, Drift};
@@ -33,10 +33,10 @@ fn read(ui: &mut Ui, args: &Args) -> CliResult<DesiredState> {
 
 fn guards(args: &Args, choice: &Choice) -> CliResult<Guards> {
     let mut guards = Guards::default();
-    let of_connectors = (Kind::Connectors, args.connect.connectors.as_deref());
+    let of_connectors = (Kind::Connectors, args.connect.connectors.clone());
     for (kind, regex) in args.scope.by_kind().into_iter().chain([of_connectors]) {
         if let Some(regex) = regex {
-            guards.add_scope(kind, regex);
+            guards.add_scope(kind, &regex);
         }
     }
     let kept = Vec::from_iter(args.keep_config.iter().map(|regex| format!("(?:{regex})"))).join("|");
@@ -46,7 +46,7 @@ fn guards(args: &Args, choice: &Choice) -> CliResult<Guards> {
 }
 
 /// Takes over the moves of a run that was killed, and puts its throttles back. Returns what a dry run leaves of that.
-async fn clean_up(ui: &mut Ui, args: &Args, admin: &Admin) -> CliResult<Option<String>> {
+async fn clean_up(ui: &mut Ui, session: &Session, args: &Args, admin: &Admin) -> CliResult<Option<String>> {
     if !moving::has_left_overs(admin).await? {
         return Ok(None);
     }
@@ -57,19 +57,22 @@ async fn clean_up(ui: &mut Ui, args: &Args, admin: &Admin) -> CliResult<Option<S
         )));
     }
     ui.print_err(&format!("{what}; cleaning up after it"))?;
-    moving::run(ui, admin, Vec::new(), args.pace()).await.map(|()| None)
+    moving::run(ui, session, admin, Vec::new(), args.pace())
+        .await
+        .map(|()| None)
 }
 
-pub async fn propose(ui: &mut Ui, args: &Args) -> CliResult<Proposal> {
+pub async fn propose(ui: &mut Ui, session: &Session, args: &Args) -> CliResult<Proposal> {
     let options = drift::Options {
         prune: args.scope.scope()?,
         resets_passwords: args.reset_passwords,
     };
     let wanted = read(ui, args)?;
-    let choice = args.server.choose(ui)?;
+    let choice = session.choose(ui)?;
     let guards = guards(args, &choice)?;
     let has_connectors = !wanted.connectors.is_empty() || args.connect.connectors.is_some();
-    let connectors = has_connectors.then(|| Connectors::choose(ui, &args.connect, &choice, args.server.is_given()));
+    let connectors =
+        has_connectors.then(|| Connectors::choose(ui, &args.connect, &choice, session.options().is_given()));
     let mut connectors = connectors.transpose()?;
     // Those who look after connectors often cannot reach the brokers.
     let is_clear = |found: &Connectors| found.connect.is_named || *choice.source() == Source::Default;
@@ -79,13 +82,14 @@ pub async fn propose(ui: &mut Ui, args: &Args) -> CliResult<Proposal> {
         || !connectors.as_ref().is_some_and(is_clear);
     let mut proposal = Proposal::open(
         ui,
+        session,
         &choice,
         needs_brokers.then(|| Access::change_if(!args.only_looks())),
     )
     .await?;
     let mut drift = Drift::default();
     if let Some(admin) = &proposal.admin {
-        proposal.remains.extend(clean_up(ui, args, admin).await?);
+        proposal.remains.extend(clean_up(ui, session, args, admin).await?);
         let found = drift::find_guarded(admin, &wanted, &options, &guards);
         drift = ui.waiting("comparing the cluster with the files", found).await?;
     }

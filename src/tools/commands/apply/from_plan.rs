@@ -4,6 +4,7 @@ use std::collections::HashMap;
 use std::path::Path;
 
 use kt_frame::cluster::Access;
+use kt_frame::cluster::Session;
 use kt_frame::ui::edits;
 use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::apply::desired_state::DesiredState;
@@ -42,16 +43,16 @@ fn secrets(args: &Args, plan: &SavedPlan) -> CliResult<DesiredState> {
     })
 }
 
-pub async fn propose(ui: &mut Ui, args: &Args, path: &Path) -> CliResult<Proposal> {
+pub async fn propose(ui: &mut Ui, session: &Session, args: &Args, path: &Path) -> CliResult<Proposal> {
     let plan = SavedPlan::read(path).map_err(|fault| CliError::failed(fault.0))?;
     let out_of_date = format!(
         "{} does not match the current state of this cluster, so {NOTHING_APPLIED}; make a new plan",
         path.display()
     );
     let refuse = |differences: Vec<String>| edits::fail_with(differences, &out_of_date);
-    let choice = args.server.choose(ui)?;
+    let choice = session.choose(ui)?;
     let access = plan.cluster.as_ref().map(|_| Access::change_if(!args.only_looks()));
-    let mut proposal = Proposal::open(ui, &choice, access).await?;
+    let mut proposal = Proposal::open(ui, session, &choice, access).await?;
     proposal.wanted = secrets(args, &plan)?;
     if let Some((admin, seen)) = proposal.admin.as_ref().zip(plan.cluster.as_ref()) {
         proposal.work = Work::of_edits(admin, &plan.changes, &proposal.wanted).await?;
@@ -82,7 +83,7 @@ pub async fn propose(ui: &mut Ui, args: &Args, path: &Path) -> CliResult<Proposa
         _ => None,
     });
     if let Some(place) = place {
-        let mut connectors = Connectors::choose(ui, &args.connect, &choice, args.server.is_given())?;
+        let mut connectors = Connectors::choose(ui, &args.connect, &choice, session.options().is_given())?;
         let workers = &connectors.connect.workers;
         let elsewhere = format!(
             "the plan is for the Connect workers at {place}, not at {}",

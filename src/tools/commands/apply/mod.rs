@@ -11,9 +11,9 @@ pub(super) mod scope;
 use std::path::PathBuf;
 
 use kt_frame::args::tool::Purpose;
-use kt_frame::cluster::ServerArgs;
-use kt_frame::definition::{self, Command, Standalone};
-use kt_frame::ui::{OutputArgs, count, edits};
+use kt_frame::cluster::Session;
+use kt_frame::definition::{Command, Effect, Verb};
+use kt_frame::ui::{count, edits};
 use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::apply::Fault;
 use kt_ops::apply::desired_state::DesiredState;
@@ -46,12 +46,19 @@ pub(crate) static COMMAND: Command = Command {
         "The cluster matches the files, or would after a dry run.",
         "A file is bad, a change failed, or --check has found a difference.",
     ],
-    ..Command::standalone::<Args>()
+    effect: Effect::Other,
+    ..Command::of::<Args>()
 };
 
-impl Standalone for Args {
-    fn run(self, ui: &mut Ui) -> CliResult {
-        definition::run_to_end(run(ui, self))
+impl Verb for Args {
+    type Request = Self;
+
+    fn request(self, _: &Ui) -> CliResult<Self> {
+        Ok(self)
+    }
+
+    async fn run(ui: &mut Ui, session: &Session, args: Self) -> CliResult {
+        run(ui, session, args).await
     }
 }
 
@@ -98,10 +105,6 @@ pub struct Args {
     schema_registry: Option<String>,
     #[command(flatten)]
     connect: ConnectorArgs,
-    #[command(flatten)]
-    server: ServerArgs,
-    #[command(flatten)]
-    output: OutputArgs,
 }
 
 const NOTHING_APPLIED: &str = "nothing was applied";
@@ -143,19 +146,18 @@ fn read(sources: Sources) -> CliResult<DesiredState> {
 
 /// # Errors
 /// A file is bad, a plan is out of date, the cluster refuses a change, or `--check` finds a difference.
-pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
-    args.output.apply(ui)?;
+pub async fn run(ui: &mut Ui, session: &Session, args: Args) -> CliResult {
     if !args.only_looks() {
-        ui.session().changes().begin_attempt(None);
+        session.changes().begin_attempt(None);
     }
 
     let proposal = match &args.from_plan {
-        Some(path) => from_plan::propose(ui, &args, path).await?,
-        None => from_files::propose(ui, &args).await?,
+        Some(path) => from_plan::propose(ui, session, &args, path).await?,
+        None => from_files::propose(ui, session, &args).await?,
     };
     proposal.notes.iter().try_for_each(|note| ui.print_err(note))?;
     if !ui.wants_data() || args.only_looks() || proposal.planned.is_empty() {
-        ui.announce(|ui| ui.session().print_edits(ui, &proposal.planned))?;
+        ui.announce(|ui| session.print_edits(ui, &proposal.planned))?;
     }
     edits::print_losses(ui, &proposal.losses)?;
     proposal.check_harms(ui, &args).await?;
@@ -164,17 +166,17 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
         proposal.save(&args.plan, args.sources()).await?;
     }
     if args.only_looks() || proposal.planned.is_empty() {
-        return conclude(ui, &args, &proposal);
+        return conclude(ui, session, &args, &proposal);
     }
-    proposal.carry_out(ui, &args).await
+    proposal.carry_out(ui, session, &args).await
 }
 
 /// Ends a run that changes nothing.
-fn conclude(ui: &mut Ui, args: &Args, proposal: &Proposal) -> CliResult {
+fn conclude(ui: &mut Ui, session: &Session, args: &Args, proposal: &Proposal) -> CliResult {
     let Proposal { planned, remains, .. } = proposal;
     let changes = count(planned.len(), "change");
     edits::print_destroyed(ui, planned)?;
-    ui.session().note_dry_run(planned);
+    session.note_dry_run(planned);
     remains.iter().try_for_each(|sentence| ui.print_err(sentence))?;
     for path in &args.plan {
         ui.print_err(&format!("saved a plan of {changes} in {}", path.display()))?;
@@ -187,7 +189,7 @@ fn conclude(ui: &mut Ui, args: &Args, proposal: &Proposal) -> CliResult {
             "the cluster does not match the files, or could not be compared completely",
         )),
         (false, _) => {
-            ui.session().summarize_dry_run(format!("{changes} not made"));
+            session.summarize_dry_run(format!("{changes} not made"));
             Ok(())
         }
         (true, _) => {
@@ -196,7 +198,7 @@ fn conclude(ui: &mut Ui, args: &Args, proposal: &Proposal) -> CliResult {
                 None if remains.is_empty() => "the cluster matches the files",
                 None => "there is nothing else to change",
             })?;
-            proposal.wait(ui, args)
+            proposal.wait(ui, session, args)
         }
     }
 }

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use anyhow::Context as _;
 use kt_client::admin::Admin;
-use kt_frame::cluster::{Access, Choice};
+use kt_frame::cluster::{Access, Choice, Session};
 use kt_frame::process::files::write_atomically;
 use kt_frame::process::shutdown;
 use kt_frame::ui::{count, edits};
@@ -45,20 +45,14 @@ pub struct Proposal {
 
 impl Proposal {
     /// One that is empty. Without an access, it does not connect to the brokers.
-    pub async fn open(ui: &mut Ui, choice: &Choice, access: Option<Access>) -> CliResult<Self> {
+    pub async fn open(ui: &mut Ui, session: &Session, choice: &Choice, access: Option<Access>) -> CliResult<Self> {
         let Some(access) = access else {
             shutdown::report_progress(|| "nothing was changed".to_owned());
             shutdown::catch_if_interruptible()?;
             return Ok(Self::default());
         };
         Ok(Self {
-            admin: Some(
-                choice
-                    .clone()
-                    .open_for_admin(ui, &ui.session(), access)?
-                    .admin(ui)
-                    .await?,
-            ),
+            admin: Some(choice.clone().open_for_admin(ui, session, access)?.admin(ui).await?),
             servers: choice.bootstrap_servers().to_owned(),
             ..Self::default()
         })
@@ -127,9 +121,9 @@ impl Proposal {
     }
 
     /// With `--wait-running`, waits for the connectors.
-    pub fn wait(&self, ui: &mut Ui, args: &Args) -> CliResult {
+    pub fn wait(&self, ui: &mut Ui, session: &Session, args: &Args) -> CliResult {
         let mut all = self.connectors.iter();
-        all.try_for_each(|connectors| connectors.wait(ui, &args.connect, &self.wanted))
+        all.try_for_each(|connectors| connectors.wait(ui, session, &args.connect, &self.wanted))
     }
 
     /// What has changed since it was planned, in a sentence each.
@@ -148,12 +142,12 @@ impl Proposal {
         Ok(all)
     }
 
-    pub async fn carry_out(mut self, ui: &mut Ui, args: &Args) -> CliResult {
+    pub async fn carry_out(mut self, ui: &mut Ui, session: &Session, args: &Args) -> CliResult {
         if !ui.has_yes() {
             self.schemas.iter().try_for_each(Schemas::check_protection)?;
             self.connectors
                 .iter()
-                .try_for_each(|connectors| connectors.check_protection(ui))?;
+                .try_for_each(|connectors| connectors.check_protection(ui, session))?;
         }
         if let Some(admin) = &self.admin {
             front::review(ui, admin, &self.edits(), Occasion::Declared).await?;
@@ -167,6 +161,7 @@ impl Proposal {
             (Stage::Cluster, Some(admin), _) => {
                 change(
                     ui,
+                    session,
                     admin,
                     work.take().unwrap_or_default(),
                     self.schemas.as_ref(),
@@ -174,12 +169,12 @@ impl Proposal {
                 )
                 .await
             }
-            (_, _, Some(Connectors { connect, steps })) => connect.apply(ui, admin, steps, stage).await,
+            (_, _, Some(Connectors { connect, steps })) => connect.apply(ui, session, admin, steps, stage).await,
             _ => Ok(Vec::new()),
         })
         .await?;
         if ui.wants_data() {
-            ui.announce(|ui| ui.session().print_edits(ui, &done))?;
+            ui.announce(|ui| session.print_edits(ui, &done))?;
         }
         let made = done.iter().filter(|outcome| outcome.error.is_none()).count();
         let way_on = if args.from_plan.is_some() {
@@ -194,13 +189,14 @@ impl Proposal {
         )?;
         self.remains.iter().try_for_each(|sentence| ui.print_err(sentence))?;
         ui.print_err(&format!("made {}", count(made, "change")))?;
-        self.wait(ui, args)
+        self.wait(ui, session, args)
     }
 }
 
 /// Stops after the first kind of change that fails.
 async fn change(
     ui: &mut Ui,
+    session: &Session,
     admin: &Admin,
     work: Work,
     schemas: Option<&Schemas>,
@@ -209,7 +205,7 @@ async fn change(
     let mut done = Vec::new();
     for (course, plans) in [(work.rising, work.plans), (work.falling, work.growth)] {
         if !has_failed(&done) {
-            done.extend(follow(ui, admin, course, pace).await?);
+            done.extend(follow(ui, session, admin, course, pace).await?);
         }
         if !has_failed(&done) {
             done.extend(ui.waiting("changing the cluster", plans.apply(admin)).await);
@@ -225,13 +221,13 @@ async fn change(
     Ok(done)
 }
 
-async fn follow(ui: &mut Ui, admin: &Admin, course: Course, pace: Pace) -> CliResult<Vec<Outcome>> {
+async fn follow(ui: &mut Ui, session: &Session, admin: &Admin, course: Course, pace: Pace) -> CliResult<Vec<Outcome>> {
     let (planned, differences) = (course.edits(), course.differences(admin).await?);
     if !differences.is_empty() {
         return Ok(stale::refused(planned, &differences));
     }
     if !course.is_empty() {
-        moving::run(ui, admin, course.into_moves(), pace).await?;
+        moving::run(ui, session, admin, course.into_moves(), pace).await?;
     }
     Ok(edits::planned(planned))
 }

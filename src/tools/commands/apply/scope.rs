@@ -9,8 +9,8 @@ use kt_ops::apply::desired_state::Kind;
 #[group(id = "scope", multiple = true)]
 pub struct ScopeArgs {
     /// The topics whose whole name matches. Never those that begin with '_'.
-    #[arg(long, value_name = "REGEX")]
-    topics: Option<String>,
+    #[arg(short, long, alias = "topic", value_name = "REGEX")]
+    topics: Vec<String>,
     /// The ACLs, quotas and passwords of the users whose whole name matches.
     #[arg(long, value_name = "REGEX")]
     users: Option<String>,
@@ -21,14 +21,14 @@ pub struct ScopeArgs {
 
 impl ScopeArgs {
     pub fn is_given(&self) -> bool {
-        self.topics.is_some() || self.users.is_some() || self.subjects.is_some()
+        !self.topics.is_empty() || self.users.is_some() || self.subjects.is_some()
     }
 
-    pub fn by_kind(&self) -> [(Kind, Option<&str>); 3] {
+    pub fn by_kind(&self) -> [(Kind, Option<String>); 3] {
         [
-            (Kind::Topics, self.topics.as_deref()),
-            (Kind::Users, self.users.as_deref()),
-            (Kind::Subjects, self.subjects.as_deref()),
+            (Kind::Topics, names::any_of(&self.topics)),
+            (Kind::Users, self.users.clone()),
+            (Kind::Subjects, self.subjects.clone()),
         ]
     }
 
@@ -36,7 +36,7 @@ impl ScopeArgs {
     /// An expression is invalid.
     pub fn scope(&self) -> CliResult<Scope> {
         Ok(Scope {
-            topics: names::matching("topics", self.topics.as_deref())?,
+            topics: names::matching("topics", names::any_of(&self.topics).as_deref())?,
             users: names::matching("users", self.users.as_deref())?,
             subjects: names::matching("subjects", self.subjects.as_deref())?,
         })

@@ -22,6 +22,7 @@ use kt_frame::ui::changes;
 
 pub(super) static COMMAND: Command = Command {
     name: "brokers can-restart",
+    is_listed_alone: true,
     about: "Check that brokers can stop without an outage\n\n\
             Controllers can be checked too. Several nodes are checked as if they stopped together.",
     examples: &[(

@@ -18,6 +18,7 @@ use kt_frame::ui::changes;
 
 pub(super) static COMMAND: Command = Command {
     name: "brokers describe",
+    has_long_flag: true,
     about: "Show the disk usage of brokers, and their configs that differ from the defaults",
     examples: &[("kt brokers describe 1", "Show a broker's disks and configs")],
     shapes: &[&DETAILS, &load_columns::LOAD],

@@ -17,6 +17,7 @@ use super::rows::{self, HOST, ID, LEADERS, PORT, RACK, REPLICAS};
 
 pub(super) static COMMAND: Command = Command {
     name: "brokers list",
+    has_long_flag: true,
     about: "List the live brokers, with their numbers of leaders and replicas\n\n\
             With the client property kt.jmx.port, it also shows their load.",
     examples: &[("kt brokers list", "List the live brokers")],

@@ -15,7 +15,7 @@ pub(crate) static NOUN: Noun = Noun {
     name: "brokers",
     about: "List brokers, describe their disks and configs, and restart them safely",
     purpose: Purpose::Cluster,
-    aliases: &[],
+    aliases: &["nodes"],
     verbs: &[
         &list::COMMAND,
         &describe::COMMAND,

@@ -13,6 +13,7 @@ use kt_frame::ui::changes;
 
 pub(super) static COMMAND: Command = Command {
     name: "cluster describe",
+    is_listed_alone: true,
     about: "Show a cluster's id, controller, brokers and size",
     examples: &[("kt cluster describe", "Show an overview of the cluster")],
     shapes: &[&SUMMARY],

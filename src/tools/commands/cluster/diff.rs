@@ -17,6 +17,7 @@ use serde_json::{Value, json};
 
 pub(super) static COMMAND: Command = Command {
     name: "cluster diff",
+    is_listed_alone: true,
     about: "Compare two clusters' topics, configs, ACLs, quotas and users",
     examples: &[(
         "kt cluster diff STAGING PROD --skip replicas",

@@ -10,6 +10,6 @@ pub(crate) static NOUN: Noun = Noun {
     name: "cluster",
     about: "Describe and compare clusters, show their endpoints, and unregister nodes",
     purpose: Purpose::Cluster,
-    aliases: &[],
+    aliases: &["clusters"],
     verbs: &[&describe::COMMAND, &diff::COMMAND],
 };

@@ -7,9 +7,9 @@ use std::path::PathBuf;
 
 use anyhow::Context as _;
 use kt_frame::args::tool::Purpose;
-use kt_frame::definition::{Command, Standalone};
+use kt_frame::cluster::Session;
+use kt_frame::definition::{Command, Effect, Runtime, Verb};
 use kt_frame::dispatch::registry;
-use kt_frame::ui::OutputArgs;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Ui};
 use kt_java::output::Release;
@@ -32,12 +32,22 @@ pub(crate) static COMMAND: Command = Command {
         ),
     ],
     shapes: &[&LINKS],
-    ..Command::standalone::<Args>()
+    effect: Effect::Other,
+    ..Command::of::<Args>()
 };
 
-impl Standalone for Args {
-    fn run(self, ui: &mut Ui) -> CliResult {
-        run(ui, &self)
+impl Verb for Args {
+    type Request = Self;
+
+    const CONNECTS: bool = false;
+    const RUNTIME: Runtime = Runtime::None;
+
+    fn request(self, _: &Ui) -> CliResult<Self> {
+        Ok(self)
+    }
+
+    async fn run(ui: &mut Ui, _: &Session, args: Self) -> CliResult {
+        run(ui, &args)
     }
 }
 
@@ -55,8 +65,6 @@ pub struct Args {
     /// config. Existing settings are never replaced.
     #[arg(long)]
     kafka_home: bool,
-    #[command(flatten)]
-    output: OutputArgs,
 }
 
 pub static LINKS: Shape = Shape {
@@ -66,7 +74,6 @@ pub static LINKS: Shape = Shape {
 
 /// Links every script's name, with each of its endings. If a name is taken, creates no links unless `--force` is given.
 pub fn run(ui: &mut Ui, args: &Args) -> CliResult {
-    args.output.apply(ui)?;
     if cfg!(windows) && args.as_version.is_some() {
         return Err(CliError::usage(
             "links on Windows cannot have a release of their own; set KT_KAFKA_OUTPUT to the release instead",

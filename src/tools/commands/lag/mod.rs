@@ -6,12 +6,13 @@ use std::time::Duration;
 
 use kt_client::wording::brief;
 use kt_formats::check::Truth;
+use kt_frame::args::kind::OptionKind;
 use kt_frame::args::lag::{PolicyArgs, parse_interval};
 use kt_frame::args::tool::Purpose;
-use kt_frame::cluster::{Access, ServerArgs, connect_deadline};
-use kt_frame::definition::{self, Command, Standalone};
+use kt_frame::cluster::{Access, Session, connect_deadline};
+use kt_frame::definition::{Command, Effect, Verb};
 use kt_frame::ui::table::{self, Shape, Sheet};
-use kt_frame::ui::{Format, OutputArgs, live};
+use kt_frame::ui::{Format, live};
 use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::findings::Sampling;
 use kt_ops::lag::{self, Group, Report, Tracker, Visibility};
@@ -35,12 +36,21 @@ pub(crate) static COMMAND: Command = Command {
         "No group is in error.",
         "A group is in error, does not exist, or cannot be evaluated.",
     ],
-    ..Command::standalone::<Args>()
+    effect: Effect::Other,
+    ..Command::of::<Args>()
 };
 
-impl Standalone for Args {
-    fn run(self, ui: &mut Ui) -> CliResult {
-        definition::run_to_end(run(ui, self))
+impl Verb for Args {
+    type Request = Self;
+
+    fn request(mut self, _: &Ui) -> CliResult<Self> {
+        self.groups.append(&mut self.group);
+
+        Ok(self)
+    }
+
+    async fn run(ui: &mut Ui, session: &Session, args: Self) -> CliResult {
+        run(ui, session, args).await
     }
 }
 
@@ -49,6 +59,9 @@ pub struct Args {
     /// The groups. By default all.
     #[arg(value_name = "GROUP", value_parser = kt_frame::args::names::parse)]
     groups: Vec<String>,
+    /// The same as GROUP.
+    #[arg(short, long, value_name = "GROUP", value_parser = kt_frame::args::names::parse, hide = true)]
+    group: Vec<String>,
     /// A row for each partition.
     #[arg(long)]
     partitions: bool,
@@ -56,14 +69,10 @@ pub struct Args {
     #[arg(long)]
     watch: bool,
     /// The time between polls of --watch (2s), and between samples where commits cannot be read (6s).
-    #[arg(long, value_name = "DURATION", value_parser = parse_interval)]
+    #[arg(long, value_name = "DURATION", add = OptionKind::Duration, value_parser = parse_interval)]
     interval: Option<Duration>,
     #[command(flatten)]
     policy: PolicyArgs,
-    #[command(flatten)]
-    server: ServerArgs,
-    #[command(flatten)]
-    output: OutputArgs,
 }
 
 const GROUP: table::Column = table::text("group", "id of the group");
@@ -113,10 +122,9 @@ const WATCH_INTERVAL: Duration = Duration::from_secs(2);
 
 /// # Errors
 /// A group is in error, does not exist, or cannot be judged.
-pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
-    args.output.apply(ui)?;
+pub async fn run(ui: &mut Ui, session: &Session, args: Args) -> CliResult {
     let policy = args.policy.policy()?;
-    let target = args.server.choose(ui)?.observing().open(ui, Access::Read)?;
+    let target = session.choose(ui)?.observing().open(ui, session, Access::Read)?;
     let admin = target.admin(ui).await?;
     let defaults = lag::Options::default();
     let options = lag::Options {

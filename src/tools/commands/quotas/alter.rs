@@ -13,6 +13,7 @@ use kt_frame::ui::changes;
 
 pub(super) static COMMAND: Command = Command {
     name: "quotas alter",
+    has_long_flag: true,
     about: "Set quotas of a user, client or IP address\n\n\
             The quotas are producer_byte_rate, consumer_byte_rate, request_percentage, controller_mutation_rate and \
             connection_creation_rate. Byte rates are per second and broker.",

@@ -14,6 +14,7 @@ use kt_frame::ui::changes;
 
 pub(super) static COMMAND: Command = Command {
     name: "quotas delete",
+    has_long_flag: true,
     about: "Remove some or all quotas of a user, client or IP address",
     examples: &[("kt quotas delete --user alice", "Remove a user's quotas")],
     ..Command::of::<Args>()

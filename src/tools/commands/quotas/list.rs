@@ -13,6 +13,7 @@ use super::entity::{DEFAULT, ENTITY, EntityArgs};
 
 pub(super) static COMMAND: Command = Command {
     name: "quotas list",
+    has_long_flag: true,
     about: "List quotas: all, or those of a user, client or IP address",
     examples: &[("kt quotas list", "List all quotas")],
     shapes: &[&QUOTAS],

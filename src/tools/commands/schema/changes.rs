@@ -1,5 +1,6 @@
 //! Changes of a schema registry, which pass the journal or a dry run like those of a cluster.
 
+use kt_frame::cluster::Session;
 use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::apply::schemas::registration;
 use kt_ops::journal::Origin;
@@ -10,6 +11,7 @@ use kt_schemas::client::{Client, ClientError, SchemaText, Setting};
 /// In a dry run, the answer is the default.
 fn pass<T: Default>(
     ui: &Ui,
+    session: &Session,
     registry: &Client,
     edit: Option<Edit>,
     make: impl FnOnce() -> Result<T, ClientError>,
@@ -18,21 +20,28 @@ fn pass<T: Default>(
         servers: registry.url().to_owned(),
         ..Origin::default()
     };
-    let gate = ui.session().gate_of_service(ui, place)?;
+    let gate = session.gate_of_service(ui, place)?;
     let made = gate.around_unsure(edit.into_iter().collect(), make, ClientError::may_be_applied)?;
 
     Ok(made.unwrap_or_default())
 }
 
 /// The state before. A change can do without it, unless the registry is away, but a dry run cannot.
-fn known<T>(ui: &Ui, read: Result<T, ClientError>) -> CliResult<Option<T>> {
+fn known<T>(session: &Session, read: Result<T, ClientError>) -> CliResult<Option<T>> {
     match read {
-        Err(e) if ui.session().is_dry_run() || matches!(e, ClientError::Unreachable { .. }) => Err(e.into()),
+        Err(e) if session.is_dry_run() || matches!(e, ClientError::Unreachable { .. }) => Err(e.into()),
         read => Ok(read.ok()),
     }
 }
 
-pub fn register(ui: &Ui, registry: &Client, subject: &str, schema: &SchemaText, normalize: bool) -> CliResult<u32> {
+pub fn register(
+    ui: &Ui,
+    session: &Session,
+    registry: &Client,
+    subject: &str,
+    schema: &SchemaText,
+    normalize: bool,
+) -> CliResult<u32> {
     let unread = || {
         Some(Edit::new(
             Resource::other("schema", subject),
@@ -40,8 +49,8 @@ pub fn register(ui: &Ui, registry: &Client, subject: &str, schema: &SchemaText, 
             State::Is("a new version".into()),
         ))
     };
-    let edit = known(ui, registration(registry, subject, schema, normalize))?.unwrap_or_else(unread);
-    if let Some(edit) = edit.as_ref().filter(|_| ui.session().is_dry_run()) {
+    let edit = known(session, registration(registry, subject, schema, normalize))?.unwrap_or_else(unread);
+    if let Some(edit) = edit.as_ref().filter(|_| session.is_dry_run()) {
         registry.parse(subject, schema)?;
         if edit.before != State::Absent
             && let Some(why) = registry.incompatibilities(subject, None, schema)?
@@ -52,11 +61,14 @@ pub fn register(ui: &Ui, registry: &Client, subject: &str, schema: &SchemaText, 
             )));
         }
     }
-    pass(ui, registry, edit, || registry.register(subject, schema, normalize))
+    pass(ui, session, registry, edit, || {
+        registry.register(subject, schema, normalize)
+    })
 }
 
 pub fn delete(
     ui: &Ui,
+    session: &Session,
     registry: &Client,
     subject: &str,
     version: Option<&str>,
@@ -66,12 +78,12 @@ pub fn delete(
     let found = if permanent {
         None
     } else {
-        known(ui, registry.version(subject, version.unwrap_or("latest")))?
+        known(session, registry.version(subject, version.unwrap_or("latest")))?
     };
     let before = found.map(|found| State::Is(format!("version {}, id {}", found.version, found.id).into()));
     let name = version.map_or_else(|| subject.to_owned(), |version| format!("{subject}, version {version}"));
     let edit = Edit::new(Resource::other("schema", name), before, State::Absent);
-    pass(ui, registry, Some(edit), || {
+    pass(ui, session, registry, Some(edit), || {
         registry.delete(subject, version, permanent)
     })
 }
@@ -79,6 +91,7 @@ pub fn delete(
 /// Sets or removes a setting, and returns the value that applies then.
 pub fn set(
     ui: &Ui,
+    session: &Session,
     registry: &Client,
     setting: Setting,
     subject: Option<&str>,
@@ -90,18 +103,18 @@ pub fn set(
     };
     if matches!(setting, Setting::Compatibility)
         && let Some(subject) = subject.filter(|_| value.is_some())
-        && let Some(harm) = known(ui, subjects::misspelled(registry, subject))?.flatten()
+        && let Some(harm) = known(session, subjects::misspelled(registry, subject))?.flatten()
     {
         ui.consent().permit(harm)?;
     }
 
-    let before = known(ui, registry.setting(setting, subject))?.map(|old| State::Is(old.into()));
+    let before = known(session, registry.setting(setting, subject))?.map(|old| State::Is(old.into()));
     let edit = Edit::new(
         Resource::other(what, subject.unwrap_or("of all subjects")),
         before,
         State::of(value),
     );
-    pass(ui, registry, Some(edit), || match value {
+    pass(ui, session, registry, Some(edit), || match value {
         Some(value) => registry.set(setting, subject, value),
         None => registry
             .unset(setting, subject)

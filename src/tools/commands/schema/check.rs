@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use kt_frame::cluster::Session;
 use kt_frame::records::registry::RegistryArgs;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::ui::terminal::shell_word;
@@ -62,10 +63,10 @@ fn level(name: &str) -> CliResult<Level> {
 
 /// # Errors
 /// The schemas are not compatible, cannot be read, or the registry does not answer.
-pub fn run(ui: &mut Ui, args: &Args, registry: &RegistryArgs) -> CliResult {
+pub fn run(ui: &mut Ui, session: &Session, args: &Args, registry: &RegistryArgs) -> CliResult {
     let found = match &args.subject {
         Some(subject) => {
-            let registry = registry.client(ui)?;
+            let registry = registry.client(ui, session)?;
             let found = against_subject(&registry, subject, args)?;
             explain(ui, &registry, subject, args, &found)?;
             found

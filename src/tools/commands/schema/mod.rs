@@ -10,8 +10,8 @@ pub mod registry {
 }
 
 use kt_frame::args::tool::Purpose;
-use kt_frame::definition::{self, Standalone, Subcommand};
-use kt_frame::ui::OutputArgs;
+use kt_frame::cluster::Session;
+use kt_frame::definition::{self, Effect, Runtime, Subcommand, Verb};
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliResult, Ui};
 use kt_lines::format::proto;
@@ -28,6 +28,7 @@ use self::registry::RegistryArgs;
 
 pub(crate) static COMMAND: definition::Command = definition::Command {
     name: "schema",
+    aliases: &["schemas", "subjects"],
     about: "Manage schemas in a registry, and check their compatibility",
     purpose: Purpose::Schemas,
     examples: &[
@@ -62,7 +63,8 @@ pub(crate) static COMMAND: definition::Command = definition::Command {
         Subcommand::printing("schema mode", &[&SETTING]),
         Subcommand::printing("schema register", &[&REGISTERED]),
     ],
-    ..definition::Command::standalone::<CommandLine>()
+    effect: Effect::Other,
+    ..definition::Command::of::<CommandLine>()
 };
 
 #[derive(Debug, clap::Args)]
@@ -71,14 +73,20 @@ struct CommandLine {
     command: Command,
     #[command(flatten)]
     registry: registry::RegistryArgs,
-    #[command(flatten)]
-    output: OutputArgs,
 }
 
-impl Standalone for CommandLine {
-    fn run(self, ui: &mut Ui) -> CliResult {
-        self.output.apply(ui)?;
-        run(ui, self.command, &self.registry)
+impl Verb for CommandLine {
+    type Request = Self;
+
+    const CONNECTS: bool = false;
+    const RUNTIME: Runtime = Runtime::None;
+
+    fn request(self, _: &Ui) -> CliResult<Self> {
+        Ok(self)
+    }
+
+    async fn run(ui: &mut Ui, session: &Session, args: Self) -> CliResult {
+        run(ui, session, args.command, &args.registry)
     }
 }
 
@@ -215,18 +223,20 @@ pub static CONTEXTS: Shape = Shape {
 
 /// # Errors
 /// The registry does not answer or refuses, or the schemas are not compatible.
-pub fn run(ui: &mut Ui, command: Command, registry: &RegistryArgs) -> CliResult {
+pub fn run(ui: &mut Ui, session: &Session, command: Command, registry: &RegistryArgs) -> CliResult {
     let is_change = match &command {
         Command::Config { set, unset, .. } | Command::Mode { set, unset, .. } => set.is_some() || *unset,
         command => matches!(command, Command::Register { .. } | Command::Delete { .. }),
     };
-    ui.session().begin_action(ui, is_change, registry.dry_run);
+    session.begin_action(ui, is_change, registry.dry_run);
     match command {
         Command::List { deleted } => {
-            let latest = registry.client(ui)?.latest(deleted)?;
+            let latest = registry.client(ui, session)?.latest(deleted)?;
             Sheet::of(&SUBJECTS, latest.iter().map(rows::subject)).print(ui)
         }
-        Command::Get { subject, version, id } => get(ui, &registry.client(ui)?, subject.as_deref(), &version, id),
+        Command::Get { subject, version, id } => {
+            get(ui, &registry.client(ui, session)?, subject.as_deref(), &version, id)
+        }
         Command::Register {
             subject,
             schema,
@@ -238,14 +248,14 @@ pub fn run(ui: &mut Ui, command: Command, registry: &RegistryArgs) -> CliResult 
                 .iter()
                 .map(|r| file::reference(r))
                 .collect::<CliResult<_>>()?;
-            let client = registry.client_for_change(ui)?;
+            let client = registry.client_for_change(ui, session)?;
             if schema.kind == SchemaType::Protobuf && !is_descriptor(&schema.text) {
-                schema = with_imports(ui, &client, &subject, args, schema)?;
+                schema = with_imports(ui, session, &client, &subject, args, schema)?;
             }
-            let id = changes::register(ui, &client, &subject, &schema, normalize)?;
+            let id = changes::register(ui, session, &client, &subject, &schema, normalize)?;
             print_result(ui, &REGISTERED, vec![json!(subject), json!(id)], &id.to_string())
         }
-        Command::Check(args) => check::run(ui, &args, registry),
+        Command::Check(args) => check::run(ui, session, &args, registry),
         Command::Delete {
             subject,
             version,
@@ -253,7 +263,8 @@ pub fn run(ui: &mut Ui, command: Command, registry: &RegistryArgs) -> CliResult 
         } => {
             let deleted = changes::delete(
                 ui,
-                &registry.client_for_change(ui)?,
+                session,
+                &registry.client_for_change(ui, session)?,
                 &subject,
                 version.as_deref(),
                 permanent,
@@ -266,12 +277,14 @@ pub fn run(ui: &mut Ui, command: Command, registry: &RegistryArgs) -> CliResult 
         }
         Command::Config { subject, set, unset } => {
             let change = Change { subject, set, unset };
-            change.run(ui, registry, Setting::Compatibility)
+            change.run(ui, session, registry, Setting::Compatibility)
         }
-        Command::Mode { subject, set, unset } => Change { subject, set, unset }.run(ui, registry, Setting::Mode),
+        Command::Mode { subject, set, unset } => {
+            Change { subject, set, unset }.run(ui, session, registry, Setting::Mode)
+        }
         Command::Contexts => {
             let mut sheet = Sheet::new(&CONTEXTS);
-            for context in registry.client(ui)?.contexts()? {
+            for context in registry.client(ui, session)?.contexts()? {
                 sheet.push(vec![json!(context)]);
             }
             sheet.print(ui)
@@ -282,6 +295,7 @@ pub fn run(ui: &mut Ui, command: Command, registry: &RegistryArgs) -> CliResult 
 /// Registers the files that a `.proto` file imports. What `protoc` refuses is only a warning: the registry decides.
 fn with_imports(
     ui: &Ui,
+    session: &Session,
     registry: &Client,
     subject: &str,
     args: &SchemaArgs,
@@ -303,7 +317,7 @@ fn with_imports(
         registry,
         subject,
         given,
-        may_register: !ui.session().is_dry_run(),
+        may_register: !session.is_dry_run(),
     };
     Ok(imports.whole_schema(&sources)?)
 }
@@ -341,11 +355,18 @@ struct Change {
 }
 
 impl Change {
-    fn run(&self, ui: &mut Ui, registry: &RegistryArgs, setting: Setting) -> CliResult {
+    fn run(&self, ui: &mut Ui, session: &Session, registry: &RegistryArgs, setting: Setting) -> CliResult {
         let subject = self.subject.as_deref();
         let value = match self.set.as_deref().map(str::to_ascii_uppercase) {
-            None if !self.unset => registry.client(ui)?.setting(setting, subject)?,
-            value => changes::set(ui, &registry.client_for_change(ui)?, setting, subject, value.as_deref())?,
+            None if !self.unset => registry.client(ui, session)?.setting(setting, subject)?,
+            value => changes::set(
+                ui,
+                session,
+                &registry.client_for_change(ui, session)?,
+                setting,
+                subject,
+                value.as_deref(),
+            )?,
         };
         print_result(ui, &SETTING, vec![json!(subject), json!(value)], &value)
     }

@@ -7,13 +7,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kt_formats::check::Truth;
+use kt_frame::args::kind::OptionKind;
 use kt_frame::args::names::matching as names;
 use kt_frame::args::time::parse_duration;
 use kt_frame::args::tool::Purpose;
 use kt_frame::cluster::workers::{self, Connect};
-use kt_frame::cluster::{Access, ServerArgs, connect_deadline};
-use kt_frame::definition::{self, Command, Standalone};
-use kt_frame::ui::{Format, OutputArgs, edits, live};
+use kt_frame::cluster::{Access, Session, connect_deadline};
+use kt_frame::definition::{Command, Effect, Verb};
+use kt_frame::ui::{Format, edits, live};
 use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::findings::{self, Id, Ignored, Snapshot};
 use kt_ops::health;
@@ -36,25 +37,31 @@ pub(crate) static COMMAND: Command = Command {
         "Nothing is wrong.",
         "Something is wrong with the cluster, or it does not respond.",
     ],
-    ..Command::standalone::<Args>()
+    effect: Effect::Other,
+    ..Command::of::<Args>()
 };
 
-impl Standalone for Args {
-    fn run(self, ui: &mut Ui) -> CliResult {
-        definition::run_to_end(run(ui, self))
+impl Verb for Args {
+    type Request = Self;
+
+    fn request(self, _: &Ui) -> CliResult<Self> {
+        Ok(self)
+    }
+
+    async fn run(ui: &mut Ui, session: &Session, args: Self) -> CliResult {
+        run(ui, session, args).await
     }
 }
 
 #[derive(Debug, clap::Args)]
 pub struct Args {
-    #[command(flatten)]
-    server: ServerArgs,
     /// Also report the failed tasks of these Connect workers. The default is connect.url in the properties file or the
     /// context, then `KAFKA_CONNECT_URL`.
     #[arg(long, value_name = "URL")]
     connect_url: Option<String>,
     /// Refresh at this interval. On a terminal, this is a live screen; q quits.
     #[arg(long, value_name = "DURATION", num_args = 0..=1, default_missing_value = "2s", value_parser = parse_duration)]
+    #[arg(add = OptionKind::Duration)]
     watch: Option<Duration>,
     /// Also exit with 1 if something could not be checked, for example for lack of permissions.
     #[arg(long, conflicts_with = "watch")]
@@ -68,8 +75,6 @@ pub struct Args {
     /// Leave out the findings about groups whose whole name matches.
     #[arg(long, value_name = "REGEX")]
     ignore_groups: Option<String>,
-    #[command(flatten)]
-    output: OutputArgs,
 }
 
 impl Args {
@@ -92,8 +97,7 @@ impl Args {
 ///
 /// # Errors
 /// Something is wrong with the cluster, or it cannot be reached.
-pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
-    args.output.apply(ui)?;
+pub async fn run(ui: &mut Ui, session: &Session, args: Args) -> CliResult {
     if ui.format() == Format::Csv {
         return Err(CliError::usage("kt status does not support csv; use -o json"));
     }
@@ -103,16 +107,16 @@ pub async fn run(ui: &mut Ui, args: Args) -> CliResult {
         groups: names("ignore-groups", args.ignore_groups.as_deref())?,
     };
 
-    let choice = args.server.choose(ui)?.observing();
+    let choice = session.choose(ui)?.observing();
     let limit = connect_deadline::given(&ui.common)?;
     let mut workers = None;
     if args.connect_url.is_some() || workers::known_url(&choice).is_some() {
-        let connect = Connect::choose(ui, &choice, args.connect_url.as_deref(), args.server.is_given())?;
+        let connect = Connect::choose(ui, &choice, args.connect_url.as_deref(), session.options().is_given())?;
         workers = Some(Arc::new(
             connect.workers.limited_to(health::ANSWER_LIMIT).telling(|_| {}),
         ));
     }
-    let target = choice.open(ui, Access::Read)?;
+    let target = choice.open(ui, session, Access::Read)?;
     let mut admin = target.admin(ui).await?;
 
     // The screen keeps showing the last result, so it must soon notice a cluster that is gone.

@@ -62,10 +62,7 @@ pub fn write_text(out: &mut dyn Write, s: &Status, findings: &[Finding]) -> io::
     }
     for broker in &s.evidence.cordoned_brokers {
         writeln!(out, "Broker {broker} is cordoned, so it gets no new replicas")?;
-        writeln!(
-            out,
-            "  To lift that: kt configs unset --broker {broker} cordoned.log.dirs"
-        )?;
+        writeln!(out, "  To lift that, unset its config cordoned.log.dirs")?;
     }
 
     let unchecked = unchecked(s);

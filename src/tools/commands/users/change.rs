@@ -11,6 +11,7 @@ use super::names::{NAMES, UserArgs};
 
 pub(super) static CREATE: Command = Command {
     name: "users create",
+    has_long_flag: true,
     about: "Create users with SCRAM passwords\n\n\
             Each password comes from a prompt, or from a line of standard input.",
     examples: &[(
@@ -22,6 +23,7 @@ pub(super) static CREATE: Command = Command {
 
 pub(super) static ALTER: Command = Command {
     name: "users alter",
+    has_long_flag: true,
     about: "Change the passwords of users\n\n\
             Each password comes from a prompt, or from a line of standard input.",
     examples: &[("echo changed | kt users alter alice", "Change a password")],
@@ -30,6 +32,7 @@ pub(super) static ALTER: Command = Command {
 
 pub(super) static DELETE: Command = Command {
     name: "users delete",
+    has_long_flag: true,
     about: "Delete the SCRAM credentials of users\n\n\
             Their ACLs and quotas remain.",
     examples: &[("kt users delete alice", "Delete a user's credentials")],
@@ -67,6 +70,8 @@ impl Change for Delete {
 
 #[derive(clap::Args)]
 #[command(group = ArgGroup::new(NAMES).required(true).multiple(true))]
+// The password always comes from the prompt or from stdin. Users of other tools expect to ask for that.
+#[command(arg(clap::arg!(--"password-stdin").hide(true)))]
 struct Args<C: Change> {
     #[command(flatten)]
     users: UserArgs,

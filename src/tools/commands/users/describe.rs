@@ -10,6 +10,7 @@ use super::names::{NAMES, UserArgs};
 
 pub(super) static COMMAND: Command = Command {
     name: "users describe",
+    has_long_flag: true,
     about: "Show the credentials, quotas and ACLs of users\n\n\
             This includes what applies to all users. Super users need no ACLs.",
     examples: &[(

@@ -10,6 +10,7 @@ use super::names::{NAMES, UserArgs};
 
 pub(super) static COMMAND: Command = Command {
     name: "users list",
+    has_long_flag: true,
     about: "List everybody who has SCRAM credentials, quotas or ACLs",
     examples: &[("kt users list", "List all users")],
     shapes: &[&directory::USERS],

@@ -5,7 +5,7 @@ mod options;
 use kt_client::admin::Admin;
 use kt_frame::args::configs::entity::Entity;
 use kt_frame::args::tool::{Line, Purpose};
-use kt_frame::cluster::{Access, Target, log_client_error};
+use kt_frame::cluster::{Access, Session, Target, log_client_error};
 use kt_frame::{CliError, CliResult, Parsed, Tool, Ui, runs};
 
 use super::alter::{self, AlterEntities};
@@ -25,8 +25,8 @@ pub static TOOL: Tool = Tool {
     ..Tool::DEFAULT
 };
 
-async fn run(ui: &mut Ui, line: Line) -> CliResult {
-    let end = attempt(ui, &line).await;
+async fn run(ui: &mut Ui, session: &Session, line: Line) -> CliResult {
+    let end = attempt(ui, session, &line).await;
     ui.end_as_in_kafka(end, |_, e| {
         let CliError::Request(e) = e else { return Err(e) };
         let causes: String = e.chain().skip(1).map(|cause| format!("\nCaused by: {cause}")).collect();
@@ -37,17 +37,17 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     })
 }
 
-async fn attempt(ui: &mut Ui, line: &Line) -> CliResult {
+async fn attempt(ui: &mut Ui, session: &Session, line: &Line) -> CliResult {
     let options = &line.options;
     let entity = options::check(options)?;
 
     super::older::warn_of_zookeeper(ui)?;
 
     let access = Access::change_if(options.has(opt::ALTER));
-    let target = Target::open_over_controllers(ui, options, access)?;
+    let target = Target::open_over_controllers(ui, session, options, access)?;
     let admin = target.admin(ui).await?;
 
-    let end = execute(ui, &admin, options, entity).await;
+    let end = execute(ui, session, &admin, options, entity).await;
     if let Err(CliError::Request(e)) = &end {
         log_client_error(ui, &target.connect, e)?;
     }
@@ -55,7 +55,7 @@ async fn attempt(ui: &mut Ui, line: &Line) -> CliResult {
 }
 
 /// Kafka reads the changes only after it has created its client, which decides the order of errors.
-async fn execute(ui: &mut Ui, admin: &Admin, options: &Parsed, entity: Entity) -> CliResult {
+async fn execute(ui: &mut Ui, session: &Session, admin: &Admin, options: &Parsed, entity: Entity) -> CliResult {
     if options.has(opt::DESCRIBE) {
         let request = DescribeEntities {
             entities: vec![entity],
@@ -77,5 +77,5 @@ async fn execute(ui: &mut Ui, admin: &Admin, options: &Parsed, entity: Entity) -
         lists: Vec::new(),
         passes_unknown_quotas: false,
     };
-    alter::run(ui, &ui.session(), admin, request).await
+    alter::run(ui, session, admin, request).await
 }

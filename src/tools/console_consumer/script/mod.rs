@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use kt_frame::args::opts::OptError;
 use kt_frame::args::tool::{Line, Purpose, Tool};
+use kt_frame::cluster::Session;
 use kt_frame::{CliResult, Parsed, Ui, runs};
 use kt_lines::format::Format;
 
@@ -22,7 +23,7 @@ pub static TOOL: Tool = Tool {
     run: runs!(run),
     summary: "Read records",
     purpose: Purpose::Records,
-    subject: Some(opt::TOPIC),
+    subjects: &[opt::TOPIC],
     ..Tool::DEFAULT
 };
 
@@ -30,15 +31,15 @@ pub static TOOL: Tool = Tool {
 const ADVERT: &str = "The consumer rebalance protocol (KIP-848) is production-ready! Set group.protocol=consumer to try it out. \
                       See https://kafka.apache.org/documentation/#consumer_rebalance_protocol";
 
-async fn run(ui: &mut Ui, line: Line) -> CliResult {
-    consume(ui, &line.options, None).await
+async fn run(ui: &mut Ui, session: &Session, line: Line) -> CliResult {
+    consume(ui, session, &line.options, None).await
 }
 
 /// `confluent` is the format of the formatter that one of Confluent's scripts adds to the command line.
-pub(crate) async fn consume(ui: &mut Ui, options: &Parsed, confluent: Option<Format>) -> CliResult {
+pub(crate) async fn consume(ui: &mut Ui, session: &Session, options: &Parsed, confluent: Option<Format>) -> CliResult {
     options::check(ui, options)?;
 
-    let client = options::open_client(ui, options)?;
+    let client = options::open_client(ui, session, options)?;
     let has_classic_protocol = client.props.has_classic_protocol();
 
     let start = options::start(options)?;

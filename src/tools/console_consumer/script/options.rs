@@ -2,7 +2,7 @@
 
 use kt_client::props::Properties;
 use kt_frame::args::key_values;
-use kt_frame::cluster::{Access, Choice, ConnectionOptions, Target, properties_file};
+use kt_frame::cluster::{Access, Choice, ConnectionOptions, Session, Target, properties_file};
 use kt_frame::{CliError, CliResult, Opt, Parsed, Ui};
 use kt_java::output::Older;
 
@@ -62,8 +62,8 @@ pub fn check(_ui: &Ui, options: &Parsed) -> CliResult {
     options.require(&[opt::BOOTSTRAP_SERVER])
 }
 
-pub(super) fn open_client(ui: &mut Ui, options: &Parsed) -> CliResult<Client> {
-    let choice = choose(ui, options, opt::CONSUMER_CONFIG)?;
+pub(super) fn open_client(ui: &mut Ui, session: &Session, options: &Parsed) -> CliResult<Client> {
+    let choice = choose(ui, session, options, opt::CONSUMER_CONFIG)?;
     let settings = ClientSettings {
         group: options.value(opt::GROUP)?.map(str::to_owned),
         has_partition: options.has(opt::PARTITION),
@@ -74,7 +74,7 @@ pub(super) fn open_client(ui: &mut Ui, options: &Parsed) -> CliResult<Client> {
         may_commit: true,
     };
 
-    Client::open(ui, &ui.session(), choice, &settings)
+    Client::open(ui, session, choice, &settings)
 }
 
 /// Returns the cluster with the properties that options and files set, and the group id if they set one. Warns about
@@ -82,14 +82,19 @@ pub(super) fn open_client(ui: &mut Ui, options: &Parsed) -> CliResult<Client> {
 ///
 /// # Errors
 /// Conflicting options or group IDs, an unreadable file, or a protected cluster.
-pub fn given_props(ui: &mut Ui, options: &Parsed, old_config: &Opt) -> CliResult<(Target, Option<String>)> {
-    let choice = choose(ui, options, old_config)?;
+pub fn given_props(
+    ui: &mut Ui,
+    session: &Session,
+    options: &Parsed,
+    old_config: &Opt,
+) -> CliResult<(Target, Option<String>)> {
+    let choice = choose(ui, session, options, old_config)?;
     let group = client::group_id(&choice, options.value(opt::GROUP)?, old_config.name)?;
 
-    Ok((choice.open(ui, Access::Change)?, group))
+    Ok((choice.open(ui, session, Access::Change)?, group))
 }
 
-fn choose(ui: &mut Ui, options: &Parsed, old_config: &Opt) -> CliResult<Choice> {
+fn choose(ui: &mut Ui, session: &Session, options: &Parsed, old_config: &Opt) -> CliResult<Choice> {
     let renamed = [
         (opt::CONSUMER_PROPERTY, opt::COMMAND_PROPERTY),
         (old_config, opt::COMMAND_CONFIG),
@@ -122,7 +127,7 @@ fn choose(ui: &mut Ui, options: &Parsed, old_config: &Opt) -> CliResult<Choice> 
         overrides,
     };
 
-    Choice::new(ui, given)
+    session.choose_with(ui, given)
 }
 
 /// Kafka prints this among the records. `kt console-share-consumer` prints it to stderr.

@@ -4,6 +4,7 @@ pub mod options;
 
 use kt_frame::args::opts::OptError;
 use kt_frame::args::tool::{Line, Purpose, Tool};
+use kt_frame::cluster::Session;
 use kt_frame::{CliError, CliResult, Parsed, Ui, runs};
 use kt_lines::format::Format;
 
@@ -20,16 +21,16 @@ pub static TOOL: Tool = Tool {
     run: runs!(run),
     summary: "Write records",
     purpose: Purpose::Records,
-    subject: Some(opt::TOPIC),
+    subjects: &[opt::TOPIC],
     ..Tool::DEFAULT
 };
 
-async fn run(ui: &mut Ui, line: Line) -> CliResult {
-    produce(ui, &line.options, None).await
+async fn run(ui: &mut Ui, session: &Session, line: Line) -> CliResult {
+    produce(ui, session, &line.options, None).await
 }
 
 /// `confluent` is the format of the line reader that one of Confluent's scripts adds to the command line.
-pub(crate) async fn produce(ui: &mut Ui, options: &Parsed, confluent: Option<Format>) -> CliResult {
+pub(crate) async fn produce(ui: &mut Ui, session: &Session, options: &Parsed, confluent: Option<Format>) -> CliResult {
     match confluent {
         Some(_) => options::check_as_confluent(ui, options)?,
         None => options::check(ui, options)?,
@@ -42,7 +43,7 @@ pub(crate) async fn produce(ui: &mut Ui, options: &Parsed, confluent: Option<For
     };
     let topic = options.value(opt::TOPIC)?.unwrap_or_default().to_owned();
     let syntax = Syntax::new(ui, options::reader_props(options)?, confluent)?;
-    let target = options::open_target(ui, options)?;
+    let target = options::open_target(ui, session, options)?;
 
     let request = Produce {
         topic,

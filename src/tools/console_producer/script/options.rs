@@ -2,7 +2,7 @@
 
 use kt_client::props::Properties;
 use kt_frame::args::key_values::{self, given};
-use kt_frame::cluster::{Access, Choice, ConnectionOptions, Target, properties_file};
+use kt_frame::cluster::{Access, ConnectionOptions, Session, Target, properties_file};
 use kt_frame::{CliError, CliResult, Dialect, Opt, Parsed, Ui};
 
 pub use crate::console_producer::LINE_READER;
@@ -115,7 +115,7 @@ pub fn validate_bootstrap(servers: Option<&str>) -> Result<(), String> {
     }
 }
 
-pub(super) fn open_target(ui: &Ui, options: &Parsed) -> CliResult<Target> {
+pub(super) fn open_target(ui: &Ui, session: &Session, options: &Parsed) -> CliResult<Target> {
     let config_file = match options.value(opt::PRODUCER_CONFIG)? {
         Some(f) => Some(f),
         None => options.value(opt::COMMAND_CONFIG)?,
@@ -127,7 +127,7 @@ pub(super) fn open_target(ui: &Ui, options: &Parsed) -> CliResult<Target> {
         overrides: key_values::of_options(options, &[opt::PRODUCER_PROPERTY, opt::COMMAND_PROPERTY]),
     };
 
-    Choice::new(ui, connection)?.open(ui, Access::Change)
+    session.choose_with(ui, connection)?.open(ui, session, Access::Change)
 }
 
 pub(super) fn tuning(options: &Parsed) -> CliResult<Tuning> {

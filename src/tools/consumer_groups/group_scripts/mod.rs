@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use kt_client::{ApiError, ConnectConfig};
 use kt_frame::args::opts;
-use kt_frame::cluster::{Target, log_client_error};
+use kt_frame::cluster::{Session, Target, log_client_error};
 use kt_frame::ui::error::without_exceptions;
 use kt_frame::{CliError, CliResult, Parsed, Ui};
 
@@ -17,14 +17,14 @@ use super::reset::Resetter;
 use super::{DEFAULT_TIMEOUT, Kind, Service, delete_groups, delete_offsets, print_error, streams};
 
 /// Connects, and runs an action. Its exceptions are printed as Kafka's tool for this kind of groups does.
-pub(crate) async fn run(ui: &mut Ui, options: &Parsed, kind: Kind, action: Action) -> CliResult {
+pub(crate) async fn run(ui: &mut Ui, session: &Session, options: &Parsed, kind: Kind, action: Action) -> CliResult {
     let mut connect = None;
     let end = async {
-        let target = open(ui, options)?;
+        let target = open(ui, session, options)?;
         connect = Some(target.connect.clone());
 
-        let service = service(ui, &target, options, kind).await?;
-        act(ui, &service, options, action).await
+        let service = service(ui, session, &target, options, kind).await?;
+        act(ui, session, &service, options, action).await
     };
 
     match end.await {
@@ -41,7 +41,7 @@ pub(crate) async fn run(ui: &mut Ui, options: &Parsed, kind: Kind, action: Actio
     }
 }
 
-async fn act(ui: &mut Ui, service: &Service, options: &Parsed, action: Action) -> CliResult {
+async fn act(ui: &mut Ui, session: &Session, service: &Service, options: &Parsed, action: Action) -> CliResult {
     match action {
         Action::List => service.list(ui, &requests::list(options, service.kind)?).await,
         Action::Describe if options.has(options::TOPOLOGY) => {
@@ -52,8 +52,8 @@ async fn act(ui: &mut Ui, service: &Service, options: &Parsed, action: Action) -
             service.describe(ui, &request).await
         }
         Action::Delete => {
-            let request = requests::delete(ui, options, service.kind)?;
-            delete_groups::run(ui, service, request).await
+            let request = requests::delete(ui, session, options, service.kind)?;
+            delete_groups::run(ui, session, service, request).await
         }
         Action::DeleteOffsets => {
             let request = requests::delete_offsets(ui, options, service.kind)?;
@@ -69,30 +69,37 @@ async fn act(ui: &mut Ui, service: &Service, options: &Parsed, action: Action) -
             }
 
             let request = requests::reset(ui, options, service.kind)?;
-            Resetter::new(ui, service.clone(), request).await?.run(ui).await
+            Resetter::new(ui, service.clone(), request)
+                .await?
+                .run(ui, session)
+                .await
         }
     }
 }
 
-pub(crate) fn open(ui: &mut Ui, options: &Parsed) -> CliResult<Target> {
+pub(crate) fn open(ui: &mut Ui, session: &Session, options: &Parsed) -> CliResult<Target> {
     for option in [opts::COMMAND_CONFIG, opts::BOOTSTRAP_SERVER] {
         options.value(option)?;
     }
 
     let deletes = options.has(opt::DELETE) || options.has(opt::DELETE_OFFSETS);
     let resets = options.has(opt::RESET_OFFSETS) && options.has(opt::EXECUTE);
-    let access = ui
-        .session()
-        .begin_action(ui, deletes || resets, options.has(opt::DRY_RUN));
+    let access = session.begin_action(ui, deletes || resets, options.has(opt::DRY_RUN));
 
-    Target::open(ui, options, access).map_err(|e| match e {
+    Target::open(ui, session, options, access).map_err(|e| match e {
         CliError::Request(e) => e.in_runtime_exception().into(),
         other => other,
     })
 }
 
 /// Creates the client. Then it reads the options with values, which Kafka does for every action.
-pub(crate) async fn service(ui: &mut Ui, target: &Target, options: &Parsed, kind: Kind) -> CliResult<Service> {
+pub(crate) async fn service(
+    ui: &mut Ui,
+    session: &Session,
+    target: &Target,
+    options: &Parsed,
+    kind: Kind,
+) -> CliResult<Service> {
     let admin = target.admin(ui).await?;
 
     requests::to_offset(options)?;
@@ -103,7 +110,7 @@ pub(crate) async fn service(ui: &mut Ui, target: &Target, options: &Parsed, kind
         None => DEFAULT_TIMEOUT,
     };
 
-    Ok(Service::new(&ui.session(), &admin, kind, timeout))
+    Ok(Service::new(session, &admin, kind, timeout))
 }
 
 fn is_argument_error(e: &ApiError) -> bool {

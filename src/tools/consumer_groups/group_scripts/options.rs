@@ -1,5 +1,6 @@
 //! Options that the tools for groups share, and checks of their combinations.
 
+use kt_frame::args::kind::OptionKind;
 use kt_frame::args::opts::OptError;
 use kt_frame::{CliError, CliResult, Opt, Parsed};
 use kt_java::hash::{JavaHash, hash_map_order};
@@ -8,7 +9,7 @@ use crate::consumer_groups::{CHOOSE_A_SCENARIO, no_scenario};
 
 kt_frame::options! {
     ALL_GROUPS = Opt::flag("all-groups"),
-    BY_DURATION = Opt::value("by-duration", "String: duration")
+    BY_DURATION = Opt::value("by-duration", "String: duration").kind(OptionKind::Duration)
         .help("Reset to the first record that is not older than this duration. Format: 'PnDTnHnMnS'"),
     COMMAND_CONFIG = Opt::value("command-config", "String: command config property file")
         .help("Client properties file."),
@@ -34,7 +35,7 @@ kt_frame::options! {
         .default("30000")
         .help("Timeout of each request, for example while a group is rebalancing."),
     TO_CURRENT = Opt::flag("to-current").help("Reset to the committed offsets."),
-    TO_DATETIME = Opt::value("to-datetime", "String: datetime")
+    TO_DATETIME = Opt::value("to-datetime", "String: datetime").kind(OptionKind::Time)
         .help("Reset to the first offset at or after a time. Format: 'YYYY-MM-DDThh:mm:ss.sss'"),
     TO_EARLIEST = Opt::flag("to-earliest").help("Reset to the earliest offsets."),
     TO_LATEST = Opt::flag("to-latest").help("Reset to the end of each partition."),
@@ -45,7 +46,7 @@ kt_frame::options! {
         .help("With --reset-offsets --execute: save the old offsets to a new file that --from-file can restore."),
     VERBOSE = Opt::flag("verbose").help("With --describe: more columns."),
     VERSION = Opt::flag("version").help("Print Kafka's version."),
-    WAIT_INACTIVE = Opt::optional("wait-inactive", "DURATION")
+    WAIT_INACTIVE = Opt::optional("wait-inactive", "DURATION").kind(OptionKind::Duration)
         .extension()
         .help("Before the action, wait up to this long ('5m', default 60s) until the groups have no active members."),
 }
@@ -250,3 +251,16 @@ where
         false => Err(valid.iter().map(T::to_string).collect::<Vec<_>>().join(", ")),
     }
 }
+
+/// The options of share groups and streams groups that only some actions obey.
+#[rustfmt::skip] // one per line
+pub const SCOPES: &[(&[&str], &[&str])] = &[
+    (&["by-duration", "from-file", "shift-by"], &["reset-offsets"]),
+    (&["to-current", "to-datetime", "to-earliest", "to-latest", "to-offset"], &["reset-offsets"]),
+    (&["all-topics", "delete-internal-topic", "execute", "export", "undo-file"], &["reset-offsets"]),
+    (&["all-groups", "group"], &["describe", "delete", "delete-offsets", "reset-offsets"]),
+    (&["all-input-topics", "input-topic", "topic"], &["delete-offsets", "reset-offsets"]),
+    (&["delete-all-internal-topics"], &["delete", "reset-offsets"]),
+    (&["members", "offsets", "topology", "verbose"], &["describe"]),
+    (&["state"], &["describe", "list"]),
+];

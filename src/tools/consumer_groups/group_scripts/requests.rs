@@ -5,6 +5,7 @@ use std::time::Duration;
 use kt_client::admin::{GroupState, GroupType};
 use kt_frame::args::opts::OptError;
 use kt_frame::args::time::{java_date_time, parse_duration, time_ago};
+use kt_frame::cluster::Session;
 use kt_frame::{CliError, CliResult, Opt, Parsed, Ui};
 use kt_ops::groups::reset::{InternalTopics, OffsetsByGroup, ResetOffsets, Scenario};
 use kt_ops::groups::{DeleteGroups, DeleteOffsets};
@@ -46,14 +47,14 @@ pub(super) fn describe(ui: &Ui, options: &Parsed) -> CliResult<DescribeGroups> {
     })
 }
 
-pub(super) fn delete(ui: &Ui, options: &Parsed, kind: Kind) -> CliResult<DeleteGroups> {
+pub(super) fn delete(ui: &Ui, session: &Session, options: &Parsed, kind: Kind) -> CliResult<DeleteGroups> {
     Ok(DeleteGroups {
         kind,
         groups: groups(options),
         deletes_internal_topics: options.has(options::DELETE_ALL_INTERNAL_TOPICS),
         wait_inactive: wait_inactive(options)?,
         checks_first: ui.dialect().has_safeguards(),
-        is_dry_run: ui.session().is_dry_run(),
+        is_dry_run: session.is_dry_run(),
     })
 }
 

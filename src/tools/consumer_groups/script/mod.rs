@@ -6,6 +6,7 @@
 mod options;
 
 use kt_frame::args::tool::{Line, Purpose};
+use kt_frame::cluster::Session;
 use kt_frame::{CliError, CliResult, Tool, Ui};
 
 use self::options::opt;
@@ -31,10 +32,10 @@ pub static TOOL: Tool = Tool {
     ..Tool::DEFAULT
 };
 
-async fn run(ui: &mut Ui, line: Line) -> CliResult {
+async fn run(ui: &mut Ui, session: &Session, line: Line) -> CliResult {
     let options = &line.options;
     if let Some(action) = options::check(ui, options)? {
-        return group_scripts::run(ui, options, Kind::Consumer, action).await;
+        return group_scripts::run(ui, session, options, Kind::Consumer, action).await;
     }
 
     let regex = options.value(opt::VALIDATE_REGEX);

@@ -11,6 +11,7 @@ use crate::consumer_groups::delete_groups;
 
 pub(super) static OF_ANY_KIND: Command = Command {
     name: "groups delete",
+    is_listed_alone: true,
     about: "Delete groups of any type",
     examples: &[(
         "kt groups delete billing --dry-run",
@@ -22,6 +23,7 @@ pub(super) static OF_ANY_KIND: Command = Command {
 
 pub(super) static OF_CONSUMERS: Command = Command {
     name: "consumer-groups delete",
+    has_long_flag: true,
     about: "Delete consumer groups and their offsets",
     examples: &[(
         "kt consumer-groups delete billing --dry-run",
@@ -56,6 +58,6 @@ impl<S: Scope> Verb for Args<S> {
             .select(ui, session, &admin, &mut request.groups, &narrowing)
             .await?;
 
-        delete_groups::run(ui, &service, request).await
+        delete_groups::run(ui, session, &service, request).await
     }
 }

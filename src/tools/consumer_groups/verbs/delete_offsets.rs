@@ -10,6 +10,7 @@ use crate::consumer_groups::delete_offsets;
 
 pub(super) static OF_ANY_KIND: Command = Command {
     name: "groups delete-offsets",
+    is_listed_alone: true,
     about: "Delete a group's offsets in some topics",
     examples: &[(
         "kt groups delete-offsets billing orders --dry-run",
@@ -21,6 +22,7 @@ pub(super) static OF_ANY_KIND: Command = Command {
 
 pub(super) static OF_CONSUMERS: Command = Command {
     name: "consumer-groups delete-offsets",
+    has_long_flag: true,
     about: "Delete a consumer group's offsets in some topics",
     examples: &[(
         "kt consumer-groups delete-offsets billing --topic orders --dry-run",

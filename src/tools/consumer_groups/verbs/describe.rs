@@ -11,6 +11,7 @@ use crate::consumer_groups::{DescribeGroups, any_kind};
 
 pub(super) static OF_ANY_KIND: Command = Command {
     name: "groups describe",
+    is_listed_alone: true,
     about: "Show the offsets, lag or members of groups of any type\n\nWithout a name, it describes all groups.",
     examples: &[("kt groups describe billing", "Show a group's offsets and lag")],
     shapes: &[&OFFSETS, &MEMBERS, &STATES],
@@ -42,6 +43,7 @@ impl Verb for AnyKindArgs {
 
 pub(super) static OF_CONSUMERS: Command = Command {
     name: "consumer-groups describe",
+    has_long_flag: true,
     about: "Show the offsets, lag or members of consumer groups",
     examples: &[("kt consumer-groups describe billing", "Show a group's lag")],
     shapes: &[&OFFSETS, &MEMBERS, &STATES],

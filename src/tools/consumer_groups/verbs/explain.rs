@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use clap::ArgGroup;
+use kt_frame::args::kind::OptionKind;
 use kt_frame::args::names;
 use kt_frame::args::values;
 use kt_frame::cluster::Session;
@@ -15,6 +16,7 @@ use crate::consumer_groups::explain::{self, CAUSES, ExplainGroup};
 
 pub(super) static COMMAND: Command = Command {
     name: "groups explain",
+    is_listed_alone: true,
     about: "Find out why a group is stuck, and how to fix it",
     examples: &[(
         "kt groups explain billing --for 1s || echo stuck",
@@ -38,7 +40,7 @@ struct Args {
     #[arg(short, long, value_name = "GROUP", value_parser = names::parse)]
     group: Option<String>,
     /// How long to watch the group (10s if it has lag). It should exceed the group's commit interval.
-    #[arg(long = "for", value_name = "DURATION", value_parser = parse_observation)]
+    #[arg(long = "for", value_name = "DURATION", add = OptionKind::Duration, value_parser = parse_observation)]
     observation: Option<Duration>,
     /// Leave out the findings with these ids, such as hot-partition. Comma-separated.
     #[arg(long, value_name = "ID", value_delimiter = ',')]
@@ -70,6 +72,6 @@ impl Verb for Args {
     async fn run(ui: &mut Ui, session: &Session, request: ExplainGroup) -> CliResult {
         let choice = session.choose(ui)?;
 
-        explain::run(ui, choice, &request).await
+        explain::run(ui, session, choice, &request).await
     }
 }

@@ -45,6 +45,7 @@ fn items<T>(list: Option<List<T>>) -> Vec<T> {
 
 pub(super) static OF_ANY_KIND: Command = Command {
     name: "groups list",
+    has_long_flag: true,
     about: "List groups of all types",
     examples: &[
         ("kt groups list", "List groups of all types"),
@@ -129,6 +130,7 @@ impl Verb for AnyKindArgs {
 
 pub(super) static OF_CONSUMERS: Command = Command {
     name: "consumer-groups list",
+    has_long_flag: true,
     about: "List the consumer groups",
     examples: &[
         ("kt consumer-groups list", "List the groups"),

@@ -14,6 +14,7 @@ use crate::front::failure;
 
 pub(super) static OF_ANY_KIND: Command = Command {
     name: "groups reset",
+    is_listed_alone: true,
     about: "Reset the offsets of groups of any type\n\nWithout --topic, it resets all topics in which a group has offsets.",
     examples: &[
         ("kt groups reset billing --to-earliest", "Show what a reset would do"),
@@ -63,7 +64,7 @@ impl Verb for AnyKindArgs {
         resetter.service.kind = kind;
         resetter.request.reset.kind = kind;
 
-        resetter.run(ui).await?;
+        resetter.run(ui, session).await?;
         if is_partial {
             return Err(CliError::failed(format!(
                 "only the {} groups are included; save each type by itself, as with --of-type classic,consumer",
@@ -87,6 +88,7 @@ fn check_for_share_group(request: &ResetRequest) -> CliResult {
 
 pub(super) static OF_CONSUMERS: Command = Command {
     name: "consumer-groups reset-offsets",
+    has_long_flag: true,
     about: "Reset the offsets of consumer groups without members\n\n\
             Without --topic, it resets all topics in which a group has offsets. Written as in Kafka, with \
             --reset-offsets, it needs --topic, --all-topics or --from-file.",
@@ -119,6 +121,9 @@ impl Verb for ConsumerArgs {
         let groups = &mut command.request.reset.groups;
         narrow(ui, &service.admin, groups, &command.narrowing, Some(service.kind)).await?;
 
-        Resetter::new(ui, service, command.request).await?.run(ui).await
+        Resetter::new(ui, service, command.request)
+            .await?
+            .run(ui, session)
+            .await
     }
 }

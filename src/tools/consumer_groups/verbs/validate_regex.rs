@@ -8,6 +8,7 @@ use crate::consumer_groups::consumer::regex;
 
 pub(super) static COMMAND: Command = Command {
     name: "consumer-groups validate-regex",
+    has_long_flag: true,
     about: "Check that brokers accept a regular expression for a subscription",
     examples: &[(
         "kt consumer-groups validate-regex 'orders-.*'",

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use kt_frame::args::kind::OptionKind;
 use kt_frame::args::{byte_size, names};
 
 use crate::perf_test::load::KeyArgs;
@@ -18,10 +19,10 @@ pub(super) struct Args {
     #[command(flatten)]
     pub sending: SendingArgs,
     /// How long to measure (30s by default, or 10s for each step of --find-max).
-    #[arg(long, value_name = "DURATION", value_parser = values::positive_duration)]
+    #[arg(long, value_name = "DURATION", add = OptionKind::Duration, value_parser = values::positive_duration)]
     pub duration: Option<Duration>,
     /// How long to send before that (5s by default, 2s for each step, and none with -n).
-    #[arg(long, value_name = "DURATION", value_parser = values::duration)]
+    #[arg(long, value_name = "DURATION", add = OptionKind::Duration, value_parser = values::duration)]
     pub warmup: Option<Duration>,
     /// Find the highest rate that is sustained, and meets --require.
     #[arg(long, conflicts_with_all = ["stage", "backlog", "num_records"])]

@@ -1,6 +1,7 @@
 //! `kafka-consumer-perf-test.sh` (Kafka: `ConsumerPerformance`).
 
 use kt_frame::args::tool::{Line, Purpose, Tool};
+use kt_frame::cluster::Session;
 use kt_frame::{CliError, CliResult, Opt, Ui, runs};
 use kt_java::output::Older;
 use kt_perf::library::Library;
@@ -45,7 +46,7 @@ kt_frame::options! {
     VERSION = *common::VERSION,
 }
 
-async fn run(ui: &mut Ui, line: Line) -> CliResult {
+async fn run(ui: &mut Ui, session: &Session, line: Line) -> CliResult {
     warn_of_debug_build(ui)?;
 
     let opts = &line.options;
@@ -64,7 +65,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
         consumer::print_header(ui, opts.has(opt::SHOW_DETAILED_STATS))?;
     }
 
-    let cluster = consumer_options::choose_cluster(ui, opts)?;
+    let cluster = consumer_options::choose_cluster(ui, session, opts)?;
     let group = opts.value(opt::GROUP)?.map(str::to_owned);
     let reading = consumer_options::reading(opts)?;
     if reading.test.interval.is_none() {
@@ -83,5 +84,5 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
         reading,
     };
 
-    consumer::run(ui, &ui.session(), cluster, request).await
+    consumer::run(ui, session, cluster, request).await
 }

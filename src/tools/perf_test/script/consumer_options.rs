@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use kt_frame::args::key_values;
-use kt_frame::cluster::{Choice, ConnectionOptions};
+use kt_frame::cluster::{Choice, ConnectionOptions, Session};
 use kt_frame::{CliError, CliResult, Opt, Parsed, Ui};
 use kt_java::date_format::JavaDateFormat;
 use kt_perf::reading::Test;
@@ -74,7 +74,7 @@ pub fn check(ui: &mut Ui, opts: &Parsed) -> CliResult {
     Ok(())
 }
 
-pub fn choose_cluster(ui: &Ui, opts: &Parsed) -> CliResult<Choice> {
+pub fn choose_cluster(ui: &Ui, session: &Session, opts: &Parsed) -> CliResult<Choice> {
     let given = ConnectionOptions {
         servers: opts.value(opt::BOOTSTRAP_SERVER)?,
         controllers: None,
@@ -82,7 +82,7 @@ pub fn choose_cluster(ui: &Ui, opts: &Parsed) -> CliResult<Choice> {
         overrides: key_values::parse(opts.values(opt::COMMAND_PROPERTY)),
     };
 
-    Choice::new(ui, given)
+    session.choose_with(ui, given)
 }
 
 /// A test with one client. The values are converted in Kafka's order, so that the first error is the same.

@@ -1,7 +1,7 @@
 //! `kafka-e2e-latency.sh` (Kafka: `EndToEndLatency`).
 
 use kt_frame::args::tool::{Grammar, Line, Purpose, Tool};
-use kt_frame::cluster::{Choice, ConnectionOptions};
+use kt_frame::cluster::{ConnectionOptions, Session};
 use kt_frame::{CliError, CliResult, Opt, Parsed, Ui, runs};
 use kt_perf::round_trip::Test;
 use kt_perf::threshold::Scope;
@@ -82,13 +82,13 @@ fn convert_legacy_args(ui: &mut Ui, words: Vec<String>) -> CliResult<Vec<String>
         .collect())
 }
 
-async fn run(ui: &mut Ui, line: Line) -> CliResult {
+async fn run(ui: &mut Ui, session: &Session, line: Line) -> CliResult {
     warn_of_debug_build(ui)?;
 
     let request = request(&line.options)?;
-    let cluster = Choice::new(ui, ConnectionOptions::of(&line.options)?)?;
+    let cluster = session.choose_with(ui, ConnectionOptions::of(&line.options)?)?;
 
-    e2e_latency::run(ui, &ui.session(), cluster, request).await
+    e2e_latency::run(ui, session, cluster, request).await
 }
 
 fn request(opts: &Parsed) -> CliResult<LatencyTest> {

@@ -2,6 +2,7 @@
 
 use kt_frame::args::help;
 use kt_frame::args::tool::{Grammar, Line, Purpose, Tool};
+use kt_frame::cluster::Session;
 use kt_frame::{CliResult, Ui, runs};
 use kt_perf::threshold::Scope;
 
@@ -22,7 +23,7 @@ pub static TOOL: Tool = Tool {
     ..Tool::DEFAULT
 };
 
-async fn run(ui: &mut Ui, line: Line) -> CliResult {
+async fn run(ui: &mut Ui, session: &Session, line: Line) -> CliResult {
     warn_of_debug_build(ui)?;
     if line.words.is_empty() {
         return help::print(ui, line.tool);
@@ -38,7 +39,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
         wants_progress: true,
         prints_exact_latencies: false,
     };
-    let plan = plan(ui, &given)?;
+    let plan = plan(ui, session, &given)?;
 
     producer::run(ui, plan, conduct).await
 }

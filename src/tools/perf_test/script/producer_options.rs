@@ -2,7 +2,7 @@
 
 use kt_client::props::Properties;
 use kt_frame::args::argparse::{Namespace, Number, Spec};
-use kt_frame::cluster::{Choice, ConnectionOptions};
+use kt_frame::cluster::{Choice, ConnectionOptions, Session};
 use kt_frame::{CliError, CliResult, Opt, Ui};
 use kt_perf::library::Library;
 pub use kt_perf::payloads::Payload;
@@ -94,7 +94,7 @@ const REPLACED: [(&Opt, &Opt); 2] = [
 ///
 /// # Errors
 /// A value is invalid (with argparse4j's or Kafka's text), a property is not `key=value`, or a file cannot be read.
-pub fn plan(ui: &mut Ui, ns: &Namespace) -> CliResult<Plan> {
+pub fn plan(ui: &mut Ui, session: &Session, ns: &Namespace) -> CliResult<Plan> {
     check(ns)?;
     let payload = payload(ui, ns)?;
 
@@ -119,7 +119,7 @@ pub fn plan(ui: &mut Ui, ns: &Namespace) -> CliResult<Plan> {
         transaction_ms: ns.number(opt::TRANSACTION_DURATION_MS),
         prints_metrics: ns.has(opt::PRINT_METRICS),
     };
-    workload.into_plan(ui, &ui.session(), choose_cluster(ui, ns)?)
+    workload.into_plan(ui, session, choose_cluster(ui, session, ns)?)
 }
 
 fn check(ns: &Namespace) -> CliResult {
@@ -212,7 +212,7 @@ pub(super) fn options(ns: &Namespace) -> CliResult<Options> {
     })
 }
 
-fn choose_cluster(ui: &Ui, ns: &Namespace) -> CliResult<Choice> {
+fn choose_cluster(ui: &Ui, session: &Session, ns: &Namespace) -> CliResult<Choice> {
     let mut overrides = Properties::new();
     for word in ns
         .values(opt::COMMAND_PROPERTY)
@@ -235,5 +235,5 @@ fn choose_cluster(ui: &Ui, ns: &Namespace) -> CliResult<Choice> {
         config_file: ns.value(opt::COMMAND_CONFIG).or(ns.value(opt::PRODUCER_CONFIG)),
         overrides: overrides.clone(),
     };
-    Choice::new(ui, given)
+    session.choose_with(ui, given)
 }

@@ -1,6 +1,7 @@
 //! `kafka-share-consumer-perf-test.sh` (Kafka: `ShareConsumerPerformance`).
 
 use kt_frame::args::tool::{Line, Purpose, Tool};
+use kt_frame::cluster::Session;
 use kt_frame::{CliError, CliResult, Opt, Ui, runs};
 
 use super::consumer_options::{self, opt as common};
@@ -47,7 +48,7 @@ kt_frame::options! {
     VERSION = *common::VERSION,
 }
 
-async fn run(ui: &mut Ui, line: Line) -> CliResult {
+async fn run(ui: &mut Ui, session: &Session, line: Line) -> CliResult {
     warn_of_debug_build(ui)?;
 
     let opts = &line.options;
@@ -59,7 +60,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     }
 
     let threads = opts.parsed::<i32>(opt::THREADS)?.unwrap_or(1);
-    let cluster = consumer_options::choose_cluster(ui, opts)?;
+    let cluster = consumer_options::choose_cluster(ui, session, opts)?;
     let group = opts.value(opt::GROUP)?.unwrap_or_default().to_owned();
     let reading = consumer_options::reading(opts)?;
     let Ok(clients @ 1..) = usize::try_from(threads) else {
@@ -76,5 +77,5 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
         reading: Reading { clients, ..reading },
     };
 
-    share_consumer::run(ui, &ui.session(), cluster, request).await
+    share_consumer::run(ui, session, cluster, request).await
 }

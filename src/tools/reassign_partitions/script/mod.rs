@@ -5,7 +5,7 @@ pub(crate) mod requests;
 
 use kt_client::admin::Admin;
 use kt_frame::args::tool::{Line, Purpose, Tool};
-use kt_frame::cluster::{Access, Target, log_client_error};
+use kt_frame::cluster::{Access, Session, Target, log_client_error};
 use kt_frame::{CliError, CliResult, Parsed, Ui, runs};
 use kt_java::output::Older;
 
@@ -25,14 +25,14 @@ pub static TOOL: Tool = Tool {
     ..Tool::DEFAULT
 };
 
-async fn run(ui: &mut Ui, line: Line) -> CliResult {
+async fn run(ui: &mut Ui, session: &Session, line: Line) -> CliResult {
     let opts = &line.options;
     let action = options::action(ui, opts)?;
     if ui.prints_as_with_zookeeper() && Older::ReassignmentWarnsOfZooKeeper.applies() {
         warn_of_zookeeper(ui, action)?;
     }
 
-    let end = connect_and_act(ui, opts, action).await;
+    let end = connect_and_act(ui, session, opts, action).await;
     ui.end_as_in_kafka(end, |ui, e| match e {
         CliError::Exception(e) if e.exception_class() == TERSE_EXCEPTION => {
             ui.print_problem(e.text()).and(Err(CliError::reported()))
@@ -55,29 +55,30 @@ fn warn_of_zookeeper(ui: &mut Ui, action: Action) -> CliResult {
     Ok(())
 }
 
-async fn connect_and_act(ui: &mut Ui, opts: &Parsed, action: Action) -> CliResult {
+async fn connect_and_act(ui: &mut Ui, session: &Session, opts: &Parsed, action: Action) -> CliResult {
     let makes_changes = match action {
         Action::Execute | Action::Cancel => true,
         // It removes throttles.
         Action::Verify => !opts.has(opt::PRESERVE_THROTTLES),
         Action::Generate | Action::List => false,
     };
-    let mut target = Target::open(ui, opts, Access::change_if(makes_changes)).map_err(CliError::into_exception)?;
+    let mut target =
+        Target::open(ui, session, opts, Access::change_if(makes_changes)).map_err(CliError::into_exception)?;
     let admin = tool::connect(ui, &mut target).await.map_err(CliError::into_exception)?;
 
-    let end = act(ui, &admin, opts, action).await;
+    let end = act(ui, session, &admin, opts, action).await;
     if let Err(CliError::Request(e) | CliError::Exception(e)) = &end {
         log_client_error(ui, &target.connect, e)?;
     }
     end
 }
 
-async fn act(ui: &mut Ui, admin: &Admin, opts: &Parsed, action: Action) -> CliResult {
+async fn act(ui: &mut Ui, session: &Session, admin: &Admin, opts: &Parsed, action: Action) -> CliResult {
     match action {
         Action::Generate => tool::generate::run(ui, admin, &requests::generate(opts)?).await,
-        Action::Execute => tool::execute::run(ui, &ui.session(), admin, &requests::execute(opts)?).await,
-        Action::Verify => tool::verify::run(ui, &ui.session(), admin, &requests::verify(opts)?).await,
-        Action::Cancel => tool::cancel::run(ui, admin, &requests::cancel(opts)?).await,
+        Action::Execute => tool::execute::run(ui, session, admin, &requests::execute(opts)?).await,
+        Action::Verify => tool::verify::run(ui, session, admin, &requests::verify(opts)?).await,
+        Action::Cancel => tool::cancel::run(ui, session, admin, &requests::cancel(opts)?).await,
         Action::List => tool::list::run(ui, admin).await,
     }
 }

@@ -6,7 +6,7 @@ mod selection;
 
 use kt_client::admin::Admin;
 use kt_frame::args::tool::{Line, Purpose};
-use kt_frame::cluster::{Access, Target, log_client_error};
+use kt_frame::cluster::{Access, Session, Target, log_client_error};
 use kt_frame::{CliError, CliResult, Parsed, Tool, Ui};
 use kt_java::output::Older;
 
@@ -26,9 +26,9 @@ pub static TOOL: Tool = Tool {
     ..Tool::DEFAULT
 };
 
-async fn run(ui: &mut Ui, line: Line) -> CliResult {
+async fn run(ui: &mut Ui, session: &Session, line: Line) -> CliResult {
     let action = options::check(&line.options)?;
-    let end = attempt(ui, &line.options, action).await;
+    let end = attempt(ui, session, &line.options, action).await;
     ui.end_as_in_kafka(end, |ui, e| {
         let thrown = match e {
             CliError::Exception(e) => e,
@@ -39,7 +39,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     })
 }
 
-async fn attempt(ui: &mut Ui, options: &Parsed, action: Action) -> CliResult {
+async fn attempt(ui: &mut Ui, session: &Session, options: &Parsed, action: Action) -> CliResult {
     if options.has(opt::COMMAND_CONFIG) && !options.has_value(opt::COMMAND_CONFIG) {
         writeln!(
             ui.out(),
@@ -48,10 +48,10 @@ async fn attempt(ui: &mut Ui, options: &Parsed, action: Action) -> CliResult {
     }
 
     let access = Access::change_if(action != Action::List);
-    let target = Target::open(ui, options, access).map_err(CliError::into_exception)?;
+    let target = Target::open(ui, session, options, access).map_err(CliError::into_exception)?;
     let admin = target.admin(ui).await.map_err(CliError::into_exception)?;
 
-    let end = execute(ui, &admin, options, action).await;
+    let end = execute(ui, session, &admin, options, action).await;
     if let Err(CliError::Request(e)) = &end {
         log_client_error(ui, &target.connect, e)?;
     }
@@ -59,12 +59,12 @@ async fn attempt(ui: &mut Ui, options: &Parsed, action: Action) -> CliResult {
 }
 
 /// Kafka reads the ACLs only after it has created its client, which decides the order of errors.
-async fn execute(ui: &mut Ui, admin: &Admin, options: &Parsed, action: Action) -> CliResult {
+async fn execute(ui: &mut Ui, session: &Session, admin: &Admin, options: &Parsed, action: Action) -> CliResult {
     match action {
-        Action::Add => acls::add(ui, &ui.session(), admin, selection::to_add(options)?).await?,
+        Action::Add => acls::add(ui, session, admin, selection::to_add(options)?).await?,
         Action::Remove => {
             let question = (!options.has(opt::FORCE)).then_some(confirm::ask as Question);
-            acls::remove(ui, &ui.session(), admin, selection::to_remove(options)?, question).await?;
+            acls::remove(ui, session, admin, selection::to_remove(options)?, question).await?;
         }
         Action::List => {}
     }

@@ -6,7 +6,7 @@ mod update;
 use kt_client::admin::{Admin, FeatureMetadata};
 use kt_formats::features::{METADATA_VERSION, MetadataVersion};
 use kt_frame::args::tool::{Grammar, Line, Purpose};
-use kt_frame::cluster::{Access, Target, report_request};
+use kt_frame::cluster::{Access, Session, Target, report_request};
 use kt_frame::ui::Format;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Tool, Ui};
@@ -57,7 +57,7 @@ static FEATURES: Shape = Shape {
     ],
 };
 
-async fn run(ui: &mut Ui, line: Line) -> CliResult {
+async fn run(ui: &mut Ui, session: &Session, line: Line) -> CliResult {
     let invoked = PROGRAM.read(ui, &line)?;
     let options = &invoked.options;
     match invoked.command {
@@ -74,11 +74,11 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     }
 
     let access = Access::change_if(invoked.command != "describe");
-    let target = Target::open_over_controllers(ui, &invoked.connection, access)?;
+    let target = Target::open_over_controllers(ui, session, &invoked.connection, access)?;
     let admin = target.admin(ui).await?;
     let end = match invoked.command {
         "describe" => print_features(ui, &admin, options.number(describe::opt::NODE_ID)).await,
-        command => update::run(ui, &admin, command, options).await,
+        command => update::run(ui, session, &admin, command, options).await,
     };
     report_request(ui, &target, end)
 }

@@ -3,6 +3,7 @@
 use kt_client::admin::{Admin, UpgradeType};
 use kt_formats::features::{FEATURES, METADATA_VERSION, MetadataVersion};
 use kt_frame::args::argparse::Namespace;
+use kt_frame::cluster::Session;
 use kt_frame::ui::Format;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Ui};
@@ -24,7 +25,13 @@ pub(super) static UPDATES: Shape = Shape {
 /// New levels, by feature.
 type Updates = Vec<(String, i16)>;
 
-pub(super) async fn run(ui: &mut Ui, admin: &Admin, command: &str, options: &Namespace) -> CliResult {
+pub(super) async fn run(
+    ui: &mut Ui,
+    session: &Session,
+    admin: &Admin,
+    command: &str,
+    options: &Namespace,
+) -> CliResult {
     let kind = match command {
         "upgrade" => UpgradeType::Upgrade,
         _ if options.has(update::opt::UNSAFE) => UpgradeType::UnsafeDowngrade,
@@ -46,7 +53,7 @@ pub(super) async fn run(ui: &mut Ui, admin: &Admin, command: &str, options: &Nam
         )));
     }
     let dry_run = options.has(update::opt::DRY_RUN);
-    ui.session().begin_change_with_rows(ui, dry_run);
+    session.begin_change_with_rows(ui, dry_run);
 
     let updates = hash_map_order(updates, |(name, _)| name);
     let plan = Plan::of(

@@ -8,9 +8,10 @@ use indexmap::IndexMap;
 use kt_client::ApiError;
 use kt_client::admin::{Admin, IsolationLevel, OffsetInfo, OffsetSpec};
 use kt_formats::TopicPartition;
+use kt_frame::args::kind::OptionKind;
 use kt_frame::args::time::time_as_meant;
 use kt_frame::args::tool::{Grammar, Line, Purpose};
-use kt_frame::cluster::{Access, Target, log_client_error};
+use kt_frame::cluster::{Access, Session, Target, log_client_error};
 use kt_frame::ui::Format;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Dialect, Opt, Parsed, Tool, Ui};
@@ -22,14 +23,14 @@ use filter::TopicPartitionFilter;
 
 pub static TOOL: Tool = Tool {
     script: "kafka-get-offsets",
-    names: &["get-offsets"],
+    names: &["get-offsets", "offsets"],
     about: "An interactive shell for getting topic-partition offsets.",
     opts: opt::TABLE,
     grammar: Grammar::JoptSimpleWithPrefix("Error occurred: "),
     run: kt_frame::runs!(run),
     summary: "Show the first and last offsets of partitions",
     purpose: Purpose::Topics,
-    subject: Some(opt::TOPIC),
+    subjects: &[opt::TOPIC],
     shapes: &[&OFFSETS],
     examples: &[
         ("kt get-offsets orders", "Show where each partition ends"),
@@ -57,6 +58,8 @@ kt_frame::options! {
     .default("latest")
     .help("Offset to look up. A timestamp is in milliseconds since 1970 and selects the first record at or after it, if there is one."),
     TOPIC = Opt::value("topic", "String: topic")
+        .kind(OptionKind::List("|"))
+        .aliases(&["include", "pattern", "topics"])
         .help("Regular expression that matches the whole topic name. By default all topics. Cannot be combined with --topic-partitions."),
     TOPIC_PARTITIONS = Opt::value("topic-partitions", "String: topic1:1,topic2:0-3,topic3,topic4:5-,topic5:-3").help(
         "Comma-separated patterns: TOPIC, TOPIC:PARTITIONS or :PARTITIONS. TOPIC is a regular expression. PARTITIONS is a \
@@ -76,8 +79,8 @@ static OFFSETS: Shape = Shape {
     ],
 };
 
-async fn run(ui: &mut Ui, line: Line) -> CliResult {
-    let end = offsets(ui, &line.options).await;
+async fn run(ui: &mut Ui, session: &Session, line: Line) -> CliResult {
+    let end = offsets(ui, session, &line.options).await;
     ui.end_as_in_kafka(end, |_, e| match e {
         CliError::Exception(e) | CliError::Request(e) => Err(CliError::failed(format!("Error occurred: {}", e.text()))),
         CliError::Failed { message, script_exit } => Err(CliError::Failed {
@@ -88,7 +91,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     })
 }
 
-async fn offsets(ui: &mut Ui, p: &Parsed) -> CliResult {
+async fn offsets(ui: &mut Ui, session: &Session, p: &Parsed) -> CliResult {
     p.require(&[opt::BOOTSTRAP_SERVER])?;
     if p.has(opt::BOOTSTRAP_SERVER) {
         validate_bootstrap(p.value(opt::BOOTSTRAP_SERVER)?).map_err(CliError::usage_with_help)?;
@@ -104,7 +107,7 @@ async fn offsets(ui: &mut Ui, p: &Parsed) -> CliResult {
         None => TopicPartitionFilter::of_topic_and_partitions(p.value(opt::TOPIC)?, p.value(opt::PARTITIONS)?),
     };
     let filter = filter.map_err(CliError::failed)?;
-    let mut target = Target::open(ui, p, Access::Read)?;
+    let mut target = Target::open(ui, session, p, Access::Read)?;
     target.connect.props.set("client.id", "GetOffsetShell");
     target.typed.report_overridden(ui, &target.connect.props)?;
     let admin = target.admin(ui).await?;

@@ -5,7 +5,7 @@ use std::time::Duration;
 use kt_client::admin::{Admin, NodeInfo};
 use kt_client::props::Properties;
 use kt_frame::args::opts;
-use kt_frame::cluster::{Access, Choice, ConnectionOptions};
+use kt_frame::cluster::{Access, Choice, ConnectionOptions, Session};
 use kt_frame::{CliError, CliResult, Parsed, Ui};
 use kt_jmx::{BrokerPorts, Client, ServiceUrl, Settings, UrlError};
 use kt_ops::broker_load::{self, LoadError};
@@ -53,7 +53,7 @@ impl Jvm {
     }
 }
 
-pub async fn choose(ui: &mut Ui, options: &Parsed) -> CliResult<Jvms> {
+pub async fn choose(ui: &mut Ui, session: &Session, options: &Parsed) -> CliResult<Jvms> {
     options.forbid(opt::URL, &[opt::BROKER, opt::BOOTSTRAP_SERVER])?;
     let url = url(ui, options)?;
 
@@ -64,12 +64,12 @@ pub async fn choose(ui: &mut Ui, options: &Parsed) -> CliResult<Jvms> {
         given.servers = Some(&address);
     }
 
-    let choice = Choice::new(ui, given)?;
+    let choice = session.choose_with(ui, given)?;
     let settings = settings(ui, options, choice.props())?;
 
     if !options.has(opt::URL) {
         if broker_load::is_configured(choice.props()) {
-            return brokers(ui, options, choice, &settings).await;
+            return brokers(ui, session, options, choice, &settings).await;
         }
 
         let names_cluster = options.has(opt::BROKER) || options.has(opts::BOOTSTRAP_SERVER);
@@ -143,9 +143,15 @@ fn settings(ui: &Ui, options: &Parsed, props: &Properties) -> CliResult<Settings
     Ok(settings)
 }
 
-async fn brokers(ui: &mut Ui, options: &Parsed, choice: Choice, settings: &Settings) -> CliResult<Jvms> {
+async fn brokers(
+    ui: &mut Ui,
+    session: &Session,
+    options: &Parsed,
+    choice: Choice,
+    settings: &Settings,
+) -> CliResult<Jvms> {
     let ports = BrokerPorts::of(choice.props()).map_err(failed)?;
-    let admin = choice.open(ui, Access::Read)?.admin(ui).await?;
+    let admin = choice.open(ui, session, Access::Read)?.admin(ui).await?;
     let nodes = broker_load::all_brokers(&admin, &[]).await?;
 
     let named: Vec<String> = options.values(opt::BROKER).map(str::to_owned).collect();

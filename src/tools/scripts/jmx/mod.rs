@@ -10,8 +10,10 @@ mod rows;
 mod screen;
 mod sessions;
 
+use kt_frame::args::kind::OptionKind;
 use kt_frame::args::time::parse_duration;
 use kt_frame::args::tool::{Line, Purpose};
+use kt_frame::cluster::Session;
 use kt_frame::ui::Format;
 use kt_frame::{CliError, CliResult, Opt, Tool, Ui, runs};
 
@@ -29,7 +31,7 @@ kt_frame::options! {
     VERSION = Opt::flag("version").help("Show Kafka's version."),
     WAIT = Opt::flag("wait").help("Wait up to 10 seconds for the named MBeans to appear. It has no effect with patterns."),
     LIST = Opt::flag("list").extension().help("List only the names of the MBeans."),
-    WATCH = Opt::optional("watch", "DURATION").extension().help("Refresh at this interval (2s by default). On a terminal, this is a live screen; q quits."),
+    WATCH = Opt::optional("watch", "DURATION").kind(OptionKind::Duration).extension().help("Refresh at this interval (2s by default). On a terminal, this is a live screen; q quits."),
     BROKER = Opt::value("broker", "ID").extension().help("With kt.jmx.port in the context, read only this broker. Repeatable."),
     BOOTSTRAP_SERVER = Opt::value("bootstrap-server", "SERVERS").extension().help("Brokers to connect to: HOST:PORT, comma-separated."),
     COMMAND_CONFIG = Opt::value("command-config", "FILE").extension().help("Client properties file."),
@@ -43,7 +45,7 @@ pub static TOOL: Tool = Tool {
     run: runs!(run),
     summary: "Read the JMX metrics of brokers and other JVMs",
     purpose: Purpose::Cluster,
-    subject: Some(opt::OBJECT_NAME),
+    subjects: &[opt::OBJECT_NAME],
     reads_words: true,
     shapes: &[&rows::ATTRIBUTES, &rows::NAMES],
     examples: &[
@@ -60,7 +62,7 @@ pub static TOOL: Tool = Tool {
     ..Tool::DEFAULT
 };
 
-async fn run(ui: &mut Ui, line: Line) -> CliResult {
+async fn run(ui: &mut Ui, session: &Session, line: Line) -> CliResult {
     ui.stop_at_closed_pipe();
 
     let mut options = line.options;
@@ -77,7 +79,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
         ));
     }
 
-    let chosen = jvms::choose(ui, &options).await?;
+    let chosen = jvms::choose(ui, session, &options).await?;
     let jvms = chosen.borrow().clone();
     let is_kafkas_line = options.positional.is_empty() && jvms.iter().all(|jvm| jvm.broker.is_none());
     let prints_report = asks_for_report || (is_kafkas_line && !asks_for_rows && ui.format() == Format::Kafka);

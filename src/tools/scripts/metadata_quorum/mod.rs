@@ -8,7 +8,7 @@ mod options;
 use std::path::Path;
 
 use kt_frame::args::tool::{Grammar, Line, Purpose};
-use kt_frame::cluster::{Access, Target, report_request};
+use kt_frame::cluster::{Access, Session, Target, report_request};
 use kt_frame::{CliError, CliResult, Tool, Ui};
 
 use options::{COMMANDS, PROGRAM, opt};
@@ -39,7 +39,7 @@ pub static TOOL: Tool = Tool {
     ..Tool::DEFAULT
 };
 
-async fn run(ui: &mut Ui, line: Line) -> CliResult {
+async fn run(ui: &mut Ui, session: &Session, line: Line) -> CliResult {
     let invoked = PROGRAM.read(ui, &line)?;
     let options = &invoked.options;
     let config_file = invoked.global.value(opt::COMMAND_CONFIG);
@@ -48,6 +48,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     }
     let target = Target::open_over_controllers(
         ui,
+        session,
         &invoked.connection,
         Access::change_if(invoked.command != "describe" && !options.has(options::DRY_RUN)),
     )?;

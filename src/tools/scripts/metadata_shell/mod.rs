@@ -31,6 +31,7 @@ pub static TOOL: Tool = Tool {
     run: kt_frame::runs!(run),
     summary: "Browse the metadata in a snapshot or log segment",
     purpose: Purpose::Files,
+    ends_with_command: true,
     shapes: &[&NODES],
     examples: &[
         (
@@ -72,7 +73,7 @@ const SPEC: Spec = Spec {
     ..Spec::DEFAULT
 };
 
-async fn run(ui: &mut Ui, line: Line) -> CliResult {
+async fn run(ui: &mut Ui, _: &kt_frame::cluster::Session, line: Line) -> CliResult {
     let dialect = ui.dialect();
     let mut words = line.words;
     let mut format = None;

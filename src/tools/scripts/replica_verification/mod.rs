@@ -17,9 +17,10 @@ use std::time::Duration;
 use kt_client::admin::{Admin, OffsetSpec, TopicDescription};
 use kt_client::fetch::replica::ReplicaFetchLimits;
 use kt_client::props::Properties;
+use kt_frame::args::kind::OptionKind;
 use kt_frame::args::time::time_as_meant;
 use kt_frame::args::tool::{Line, Purpose};
-use kt_frame::cluster::{Access, Choice, ConnectionOptions};
+use kt_frame::cluster::{Access, ConnectionOptions, Session};
 use kt_frame::ui::Format;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Opt, Parsed, Tool, Ui};
@@ -42,6 +43,7 @@ pub static TOOL: Tool = Tool {
     run: kt_frame::runs!(run),
     summary: "Check that replicas have the same records",
     purpose: Purpose::Cluster,
+    subjects: &[opt::TOPICS_INCLUDE],
     examples: &[
         (
             "kt replica-verification --topics-include orders --stop-at-end",
@@ -71,9 +73,10 @@ kt_frame::options! {
          records unless --time is given.",
     ),
     TIME = Opt::value("time", "Long: timestamp/-1(latest)/-2(earliest)")
+        .kind(OptionKind::Time)
         .default("-1")
         .help("Where to start: the first records at or after this time, in ms since 1970."),
-    TOPICS_INCLUDE = Opt::value("topics-include", "String: Java regex (String)").default(".*").help("Topics to verify."),
+    TOPICS_INCLUDE = Opt::value("topics-include", "String: Java regex (String)").kind(OptionKind::List("|")).default(".*").help("Topics to verify."),
     VERSION = Opt::flag("version").help("Print Kafka's version."),
 }
 
@@ -92,7 +95,7 @@ static PARTITIONS: Shape = Shape {
 
 const CLASS: &str = "org.apache.kafka.tools.ReplicaVerificationTool";
 
-async fn run(ui: &mut Ui, line: Line) -> CliResult {
+async fn run(ui: &mut Ui, session: &Session, line: Line) -> CliResult {
     let p = &line.options;
     ui.as_in_kafka(|ui| {
         let text = "This tool is deprecated and may be removed in a future major release.";
@@ -100,21 +103,25 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
         p.require(&[opt::BROKER_LIST])?;
         validate_bootstrap(p.value(opt::BROKER_LIST)?).map_err(CliError::usage_with_help)
     })?;
-    let end = verify(ui, p).await;
+    let end = verify(ui, session, p).await;
     ui.end_as_in_kafka(end, |_, e| match e {
         CliError::Request(e) => Err(e.in_execution_exception().into()),
         other => Err(other),
     })
 }
 
-async fn verify(ui: &mut Ui, p: &Parsed) -> CliResult {
+async fn verify(ui: &mut Ui, session: &Session, p: &Parsed) -> CliResult {
     let given = ConnectionOptions {
         servers: p.value(opt::BROKER_LIST)?.or(p.value(opt::BOOTSTRAP_SERVER)?),
         controllers: None,
         config_file: p.value(opt::COMMAND_CONFIG)?,
         overrides: Properties::new(),
     };
-    let admin = Choice::new(ui, given)?.open(ui, Access::Read)?.admin(ui).await?;
+    let admin = session
+        .choose_with(ui, given)?
+        .open(ui, session, Access::Read)?
+        .admin(ui)
+        .await?;
     let topics = topics(ui, &admin, p).await?;
 
     let start = Start {

@@ -7,6 +7,7 @@ mod jaas_file;
 use kt_broker::Cluster;
 use kt_frame::args::help;
 use kt_frame::args::tool::{Grammar, Line, Purpose, Tool};
+use kt_frame::cluster::Session;
 use kt_frame::server;
 use kt_frame::{CliError, CliResult, Ui};
 
@@ -24,7 +25,7 @@ pub static TOOL: Tool = Tool {
 
 const USAGE: &str = "USAGE: kafka-server-start.sh [-daemon] server.properties [--override property=value]*";
 
-async fn run(ui: &mut Ui, line: Line) -> CliResult {
+async fn run(ui: &mut Ui, _: &Session, line: Line) -> CliResult {
     let mut words = line.words.as_slice();
     let mut in_background = false;
     if let [first, rest @ ..] = words

@@ -9,6 +9,7 @@ use kt_broker::metadata::topics::new_topic_id;
 use kt_formats::internal_topic::uuid_text;
 use kt_frame::args::argparse::{Command, Invoked, Namespace, Program, Spec};
 use kt_frame::args::tool::{Grammar, Line, Purpose, Tool};
+use kt_frame::cluster::Session;
 use kt_frame::ui::Format;
 use kt_frame::ui::table::{Shape, Sheet, text};
 use kt_frame::{CliError, CliResult, Opt, Ui};
@@ -164,7 +165,7 @@ pub static TOOL: Tool = Tool {
     ..Tool::DEFAULT
 };
 
-async fn run(ui: &mut Ui, line: Line) -> CliResult {
+async fn run(ui: &mut Ui, _: &Session, line: Line) -> CliResult {
     let Invoked { command, options, .. } = PROGRAM.read(ui, &line)?;
     match command {
         INFO => info::run(ui, &options),

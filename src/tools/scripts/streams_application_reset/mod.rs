@@ -16,7 +16,7 @@ use kt_client::props::Properties;
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 use kt_frame::args::tool::{Line, Purpose};
-use kt_frame::cluster::{Choice, ConnectionOptions, DEFAULT_BOOTSTRAP_SERVER};
+use kt_frame::cluster::{Choice, ConnectionOptions, DEFAULT_BOOTSTRAP_SERVER, Session};
 use kt_frame::ui::Format;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Parsed, Tool, Ui};
@@ -69,10 +69,10 @@ static CHANGES: Shape = Shape {
 /// How many times Kafka's tool retries if a member leaves while it is being removed.
 const REMOVAL_RETRIES: usize = 3;
 
-async fn run(ui: &mut Ui, line: Line) -> CliResult {
+async fn run(ui: &mut Ui, session: &Session, line: Line) -> CliResult {
     let p = &line.options;
     options::check(p)?;
-    let end = reset(ui, p).await;
+    let end = reset(ui, session, p).await;
     let end = ui.end_as_in_kafka(end, |ui, e| match e {
         CliError::Exception(e) | CliError::Request(e) => {
             ui.print_err(&format!("ERROR: {e}")).and(Err(CliError::reported()))
@@ -93,11 +93,11 @@ struct Application<'a> {
     given: Given,
 }
 
-async fn reset(ui: &mut Ui, p: &Parsed) -> CliResult {
+async fn reset(ui: &mut Ui, session: &Session, p: &Parsed) -> CliResult {
     let id = p.value(opt::APPLICATION_ID)?.unwrap_or_default();
     let dry_run = p.has(opt::DRY_RUN);
-    let access = ui.session().begin_change_with_rows(ui, dry_run);
-    let target = choose(ui, p)?.open(ui, access)?;
+    let access = session.begin_change_with_rows(ui, dry_run);
+    let target = choose(ui, session, p)?.open(ui, session, access)?;
     let admin = target.admin(ui).await?;
     let given = Given::read(ui, &admin, p, id).await?;
     remove_members(ui, &admin, id, p).await?;
@@ -132,7 +132,7 @@ async fn reset(ui: &mut Ui, p: &Parsed) -> CliResult {
     }
 }
 
-fn choose(ui: &mut Ui, p: &Parsed) -> CliResult<Choice> {
+fn choose(ui: &mut Ui, session: &Session, p: &Parsed) -> CliResult<Choice> {
     let config_file = if p.has(opt::CONFIG_FILE) {
         let text = "Option --config-file has been deprecated and will be removed in a future version. Use \
                     --command-config instead.";
@@ -152,7 +152,7 @@ fn choose(ui: &mut Ui, p: &Parsed) -> CliResult<Choice> {
         config_file,
         overrides: Properties::new(),
     };
-    Choice::new(ui, given)
+    session.choose_with(ui, given)
 }
 
 /// Prints a line of Kafka's output.

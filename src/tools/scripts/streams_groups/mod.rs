@@ -6,6 +6,7 @@
 mod options;
 
 use kt_frame::args::tool::{Line, Purpose};
+use kt_frame::cluster::Session;
 use kt_frame::{CliResult, Tool, Ui};
 
 use self::options::opt;
@@ -21,6 +22,7 @@ pub static TOOL: Tool = Tool {
     run: kt_frame::runs!(run),
     summary: "List and describe Kafka Streams applications, reset their offsets",
     purpose: Purpose::Groups,
+    scopes: crate::consumer_groups::group_scripts::options::SCOPES,
     verbs: &[
         opt::LIST,
         opt::DESCRIBE,
@@ -28,7 +30,7 @@ pub static TOOL: Tool = Tool {
         opt::RESET_OFFSETS,
         opt::DELETE_OFFSETS,
     ],
-    subject: Some(opt::GROUP),
+    subjects: &[opt::GROUP],
     examples: &[
         ("kt streams-groups list", "List the applications"),
         ("kt streams-groups describe --all-groups", "Show each application's lag"),
@@ -46,8 +48,8 @@ pub static TOOL: Tool = Tool {
     ..Tool::DEFAULT
 };
 
-async fn run(ui: &mut Ui, line: Line) -> CliResult {
+async fn run(ui: &mut Ui, session: &Session, line: Line) -> CliResult {
     let action = options::check(&line.options)?;
 
-    group_scripts::run(ui, &line.options, Kind::Streams, action).await
+    group_scripts::run(ui, session, &line.options, Kind::Streams, action).await
 }

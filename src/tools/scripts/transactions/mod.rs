@@ -9,7 +9,7 @@ use kt_client::ApiError;
 use kt_formats::TopicPartition;
 use kt_frame::args::argparse::Namespace;
 use kt_frame::args::tool::{Grammar, Line, Purpose};
-use kt_frame::cluster::{Target, log_client_error};
+use kt_frame::cluster::{Session, Target, log_client_error};
 use kt_frame::{CliError, CliResult, Tool, Ui};
 
 use options::{COMMANDS, PROGRAM, command, opt};
@@ -24,6 +24,7 @@ pub static TOOL: Tool = Tool {
     run: kt_frame::runs!(run),
     summary: "Show transactions, and end those that hang",
     purpose: Purpose::Records,
+    subjects: &[options::command::opt::TRANSACTIONAL_ID, options::command::opt::TOPIC],
     examples: &[
         ("kt transactions list", "List all transactional ids and their states"),
         (
@@ -46,14 +47,14 @@ pub static TOOL: Tool = Tool {
     ..Tool::DEFAULT
 };
 
-async fn run(ui: &mut Ui, line: Line) -> CliResult {
+async fn run(ui: &mut Ui, session: &Session, line: Line) -> CliResult {
     let invoked = PROGRAM.read(ui, &line)?;
-    let access = ui.session().begin_action(
+    let access = session.begin_action(
         ui,
         matches!(invoked.command, "abort" | "forceTerminateTransaction"),
         invoked.options.has(kt_frame::args::opts::DRY_RUN),
     );
-    let target = Target::open(ui, &invoked.connection, access).map_err(|e| match e {
+    let target = Target::open(ui, session, &invoked.connection, access).map_err(|e| match e {
         CliError::Request(e) => report(ui, &because("Failed to load admin client properties")(e)),
         other => other,
     })?;

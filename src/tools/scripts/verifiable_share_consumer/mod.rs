@@ -15,7 +15,7 @@ use kt_formats::TopicPartition;
 use kt_frame::args::argparse::{Namespace, Number, Spec};
 use kt_frame::args::time::java_duration_ms;
 use kt_frame::args::tool::{Grammar, Line, Purpose, Tool};
-use kt_frame::cluster::{Access, Choice, ConnectionOptions, log_invalid_topic};
+use kt_frame::cluster::{Access, ConnectionOptions, Session, log_invalid_topic};
 use kt_frame::process::shutdown::ShutdownSignal;
 use kt_frame::{CliError, CliResult, Opt, Ui, runs};
 use kt_java::output::Output;
@@ -34,6 +34,7 @@ pub static TOOL: Tool = Tool {
     run: runs!(run),
     summary: "Read records in a share group and report each step as JSON, for system tests",
     purpose: Purpose::Performance,
+    subjects: &[opt::TOPIC],
     examples: &[(
         "kt verifiable-share-consumer --topic orders --group-id checks --offset-reset-strategy earliest --max-messages 1",
         "Read a topic until a record is acknowledged",
@@ -91,7 +92,7 @@ enum Mode {
     Sync,
 }
 
-async fn run(ui: &mut Ui, line: Line) -> CliResult {
+async fn run(ui: &mut Ui, session: &Session, line: Line) -> CliResult {
     ui.stop_at_closed_pipe();
 
     let ns = SPEC.read(ui, line.tool, &line.words)?;
@@ -100,7 +101,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
     }
     let mode = mode(&ns)?;
     let pattern = read_pattern(&ns, mode)?;
-    let connect = connect_config(ui, &ns)?;
+    let connect = connect_config(ui, session, &ns)?;
     let (out, results) = mpsc::unbounded_channel();
     let settings = ShareSettings {
         results: Some(out),
@@ -173,7 +174,7 @@ fn read_pattern(ns: &Namespace, mode: Mode) -> CliResult<Pattern> {
     Ok(pattern)
 }
 
-fn connect_config(ui: &Ui, ns: &Namespace) -> CliResult<ConnectConfig> {
+fn connect_config(ui: &Ui, session: &Session, ns: &Namespace) -> CliResult<ConnectConfig> {
     let config = match ns.value(opt::COMMAND_CONFIG) {
         Some(file) => kt_frame::cluster::properties_file::read(ui.dialect(), file).map_err(|e| SPEC.error(e.text()))?,
         None => Properties::new(),
@@ -184,7 +185,10 @@ fn connect_config(ui: &Ui, ns: &Namespace) -> CliResult<ConnectConfig> {
         config_file: ns.value(opt::COMMAND_CONFIG),
         overrides: config,
     };
-    let mut connect = Choice::new(ui, given)?.open(ui, Access::Change)?.connect;
+    let mut connect = session
+        .choose_with(ui, given)?
+        .open(ui, session, Access::Change)?
+        .connect;
     connect
         .props
         .set("group.id", ns.value(opt::GROUP_ID).unwrap_or_default());

@@ -5,7 +5,7 @@ mod options;
 mod request;
 
 use kt_frame::args::tool::{Line, Purpose};
-use kt_frame::cluster::{Access, Target};
+use kt_frame::cluster::{Access, Session, Target};
 use kt_frame::{CliResult, Tool, Ui, runs};
 
 use self::options::opt;
@@ -26,11 +26,11 @@ pub static TOOL: Tool = Tool {
 
 const CLASS: &str = "org.apache.kafka.tools.TopicCommand";
 
-async fn run(ui: &mut Ui, line: Line) -> CliResult {
+async fn run(ui: &mut Ui, session: &Session, line: Line) -> CliResult {
     let options = &line.options;
     let action = options::check(ui, options)?;
 
-    let target = Target::open(ui, options, Access::change_if(action.is_change()))?;
+    let target = Target::open(ui, session, options, Access::change_if(action.is_change()))?;
     let lists_all_topics = !action.is_change() && !options.has(opt::TOPIC);
     let admin = topics::connect(ui, &target, lists_all_topics).await?;
 
@@ -40,7 +40,7 @@ async fn run(ui: &mut Ui, line: Line) -> CliResult {
         if let topics::Request::Create(create) = &request {
             log_config::check(&admin, create).await?;
         }
-        topics::run(ui, &ui.session(), &target, &admin, request).await
+        topics::run(ui, session, &target, &admin, request).await
     }
     .await;
 

@@ -71,7 +71,7 @@ fn a_timed_warmup_is_sent_but_not_measured() {
     assert_eq!(measured["records"], 25);
     assert!(stored > 25, "{stored}");
 
-    // A plain number is the released abbreviation of --warmup-records.
+    // A plain number counts records, as in --warmup-records.
     assert_eq!(
         result(&user, "kt perf-test producer load --warmup 10 -n 25")["records"],
         15

@@ -161,20 +161,14 @@ fn the_help_of_a_verb_has_only_its_options() {
 }
 
 #[test]
-fn an_empty_name_that_only_reads_gets_a_warning() {
-    let (user, _broker) = User::with_broker("--topic orders:1");
-    user.succeed("kt configs alter --user-defaults producer_byte_rate=7");
+fn an_empty_name_is_refused_even_by_a_verb_that_only_reads() {
+    let user = User::of("127.0.0.1:1");
 
-    for (line, printed) in [
-        ("kt topics list --topic ''", "\n".to_owned()),
-        ("kt topics describe --topic ''", String::new()),
-        (
-            "kt configs describe --entity-type users --entity-name ''",
-            user.succeed("kt configs describe --user-defaults"),
-        ),
+    for line in [
+        "topics list --topic ''",
+        "configs describe --entity-type users --entity-name ''",
     ] {
-        user.warn(line, "is a variable not set?");
-        assert_eq!(user.succeed(line), printed);
+        user.fail(&format!("kt {line}"), "is a variable not set?");
     }
 }
 

@@ -264,7 +264,7 @@ fn under_a_scripts_name_kt_behaves_like_the_script() {
     assert_eq!((help.exit, help.out().len()), (1, 0), "help goes to stderr");
     assert_eq!(b.run(&["consumer-groups", "--help"], b"").exit, 0);
     assert_eq!(script(&["--li"]).exit, 1, "scripts do not accept abbreviated options");
-    assert_eq!(b.run(&["consumer-groups", "--li"], b"").exit, 0);
+    assert_eq!(b.run(&["consumer-groups", "--li"], b"").exit, 1);
     let taken = b.run(&["install-links", &dir], b"");
     assert_eq!(taken.exit, 0, "links to this binary can be replaced");
     std::fs::remove_file(links.join("kafka-topics.sh")).expect("a link");

@@ -55,7 +55,11 @@ fn an_unknown_word_gets_what_describes_it_and_nothing_that_only_looks_similar() 
 
     for (line, hint, wrong) in [
         ("topics create t --retention 7d", "--config KEY=VALUE", "--partitions"),
-        ("topics describe --all", "no option --all\nTry", "--unavailable"),
+        (
+            "topics describe --all",
+            "--all is an option of 'kt configs describe'",
+            "--unavailable",
+        ),
         ("groups reset g --to-timestamp 5", "--to-datetime TIME", "--to-latest"),
         ("groups reset g --to-oldest", "--to-earliest", "--to-latest"),
         ("topics delete-config t", "no action 'delete-config'", "Did you mean"),

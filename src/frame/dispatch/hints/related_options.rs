@@ -1,38 +1,37 @@
 //! Finds the options, client properties and topic configs that an unknown option may stand for.
 
-use clap::Arg;
+use clap::{Arg, Command};
 use itertools::Itertools;
 use kt_client::config_def::{self, Client};
 
-use super::{MAX_RESULTS, Query, words_of};
+use super::MAX_RESULTS;
+use super::related::{Query, words_of};
 use crate::args::configs::{EntityType, names_for};
-use crate::args::opts::PROPERTY;
-use crate::dispatch::compat::vocabulary;
-use crate::dispatch::{parser, registry};
+use crate::dispatch::{aliases, tokens, tree};
 
 const MAX_SETTINGS: usize = 2;
 
 /// Hints for an option that the command `name` lacks. `typed` has its dashes.
-pub(in crate::dispatch) fn option_hints(name: &str, command: &clap::Command, typed: &str) -> Vec<String> {
+pub(super) fn option_hints(name: &str, levels: &[&Command], typed: &str) -> Vec<String> {
     let Some(long) = typed.strip_prefix("--") else {
-        let mut spellings = vocabulary::spellings_of(typed).iter();
+        let mut spellings = aliases::spellings_of(typed).iter();
         let section = spellings.find_map(|spelling| Query::new(spelling).in_page_of(name));
         return section.into_iter().collect();
     };
     let query = Query::new(long);
 
     // Every command has the global options, so a word in their descriptions is a coincidence.
-    let is_global = |long: &str| long == PROPERTY.name || vocabulary::is_global(&format!("--{long}"));
-    let is_relevant = |arg: &&Arg| !is_global(long_of(arg)) || query.terms_in(long_of(arg)) > 0;
-    let options: Vec<_> = visible_options(command).filter(is_relevant).collect();
+    let is_relevant = |arg: &&Arg| !tree::is_global(arg) || query.terms_in(long_of(arg)) > 0;
+    let options = levels.iter().flat_map(|level| visible_options(level));
+    let options: Vec<_> = options.filter(is_relevant).unique_by(|arg| arg.get_id()).collect();
 
     let mut found = with_all_terms(&options, &query);
-    let settings = settings(name, command, &query);
+    let settings = settings(name, levels, &query);
     if found.is_empty() {
         found = with_initials(&options, long);
     }
     if found.is_empty() && settings.is_empty() {
-        return uncertain_hints(name, command, &options, &query);
+        return uncertain_hints(name, levels, &options, &query);
     }
     if found.is_empty() {
         found = without_last_word(&options, long);
@@ -48,8 +47,12 @@ pub(in crate::dispatch) fn option_hints(name: &str, command: &clap::Command, typ
 }
 
 /// For when nothing in this command has all the typed words.
-fn uncertain_hints(name: &str, command: &clap::Command, options: &[&Arg], query: &Query) -> Vec<String> {
-    let mut hints: Vec<_> = in_other_verb(name, command, query).into_iter().collect();
+fn uncertain_hints(name: &str, levels: &[&Command], options: &[&Arg], query: &Query) -> Vec<String> {
+    let mut hints: Vec<_> = levels
+        .last()
+        .and_then(|noun| in_other_verb(noun, query))
+        .into_iter()
+        .collect();
     if hints.is_empty() {
         let similar = with_some_terms(options, query).into_iter().take(MAX_RESULTS);
         hints.extend(similar.map(|arg| format!("Similar: {}", describe(arg))));
@@ -60,20 +63,19 @@ fn uncertain_hints(name: &str, command: &clap::Command, options: &[&Arg], query:
 }
 
 /// The options of a noun's verbs that are named like an unknown verb: `describe --members` for `members`.
-pub(super) fn of_verbs(noun: &str, query: &Query) -> Vec<String> {
+pub(super) fn of_verbs(noun: &Command, query: &Query) -> Vec<String> {
     let mut hints = Vec::new();
 
-    for verb in registry::noun(noun).into_iter().flat_map(|noun| noun.verbs) {
-        let command = parser::of(verb);
-        let named = visible_options(&command).filter(|arg| words_of(long_of(arg)).eq(&query.words));
-        hints.extend(named.map(|arg| format!("kt {} {}", verb.name, describe(arg))));
+    for verb in noun.get_subcommands() {
+        let named = visible_options(verb).filter(|arg| words_of(long_of(arg)).eq(&query.words));
+        hints.extend(named.map(|arg| format!("kt {} {} {}", noun.get_name(), verb.get_name(), describe(arg))));
     }
 
     hints.truncate(MAX_RESULTS);
     hints
 }
 
-fn visible_options(command: &clap::Command) -> impl Iterator<Item = &Arg> {
+fn visible_options(command: &Command) -> impl Iterator<Item = &Arg> {
     command.get_arguments().filter(|arg| !arg.is_hide_set())
 }
 
@@ -147,15 +149,15 @@ fn with_some_terms<'a>(options: &[&'a Arg], query: &Query) -> Vec<&'a Arg> {
 }
 
 /// The client properties or topic configs that have all terms in their names, and how to set them.
-fn settings(name: &str, command: &clap::Command, query: &Query) -> Vec<String> {
+fn settings(name: &str, levels: &[&Command], query: &Query) -> Vec<String> {
     let client = match name.rsplit([' ', '-']).next() {
         Some("produce" | "producer") => Some(Client::PRODUCER),
         Some("consume" | "consumer") => Some(Client::CONSUMER),
         _ => None,
     };
-    let config_option = ["add-config", "config"]
-        .into_iter()
-        .find(|long| parser::find_option(command, long).is_some());
+    let config_option = ["add-config", "config"].into_iter().find(|long| {
+        tokens::find(levels, &format!("--{long}")).is_some_and(|arg| arg.get_long() == Some(long) && !arg.is_hide_set())
+    });
 
     let (option, kind, mut keys) = match (client, config_option, name.split(' ').next()) {
         (Some(client), ..) => ("-X".to_owned(), "client property", config_def::names_of(client)),
@@ -176,21 +178,15 @@ fn settings(name: &str, command: &clap::Command, query: &Query) -> Vec<String> {
     hints.take(MAX_SETTINGS).collect()
 }
 
-fn in_other_verb(name: &str, command: &clap::Command, query: &Query) -> Option<String> {
-    let hint_for = |owner: &str, verb: &clap::Command| {
-        let mut longs = verb.get_arguments().map(long_of);
+fn in_other_verb(noun: &Command, query: &Query) -> Option<String> {
+    noun.get_subcommands().find_map(|verb| {
+        let mut longs = visible_options(verb).map(long_of);
         let long = longs.find(|long| Query::new(long).terms == query.terms && !query.terms.is_empty())?;
 
-        Some(format!("--{long} is an option of 'kt {owner}'."))
-    };
-
-    let mut subcommands = command.get_subcommands();
-    subcommands
-        .find_map(|verb| hint_for(&format!("{name} {}", verb.get_name()), verb))
-        .or_else(|| {
-            let noun = registry::noun(name.split(' ').next()?)?;
-            noun.verbs
-                .iter()
-                .find_map(|verb| hint_for(verb.name, &parser::of(verb)))
-        })
+        Some(format!(
+            "--{long} is an option of 'kt {} {}'.",
+            noun.get_name(),
+            verb.get_name()
+        ))
+    })
 }

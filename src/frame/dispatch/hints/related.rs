@@ -2,16 +2,12 @@
 //!
 //! There is no table of synonyms. To make a guess findable, put its word into a description or a heading.
 
-mod options;
+use clap::Command;
 
-pub(super) use self::options::option_hints;
-use super::compat::vocabulary;
-use super::search::{self, terms};
-use super::{parser, registry};
-use crate::definition::Command;
-
-/// With more verbs or commands than this, the typed word is too general to tell what was meant.
-const MAX_RESULTS: usize = 3;
+use super::{MAX_RESULTS, related_options};
+use crate::dispatch::arrange::Line;
+use crate::dispatch::search::{self, terms};
+use crate::dispatch::{registry, tokens, tree};
 
 /// These words are in many descriptions, and say nothing about the subject. They only break ties between names.
 const FILLERS: [&str; 12] = [
@@ -22,15 +18,15 @@ const FILLERS: [&str; 12] = [
 const MIN_PREFIX: usize = 4;
 
 /// The words of an unknown name.
-struct Query {
+pub(super) struct Query {
     /// As they were typed.
-    words: Vec<String>,
+    pub words: Vec<String>,
     /// The stems of the words that are no fillers.
-    terms: Vec<String>,
+    pub terms: Vec<String>,
 }
 
 impl Query {
-    fn new(typed: &str) -> Self {
+    pub(super) fn new(typed: &str) -> Self {
         let words: Vec<_> = words_of(typed).map(str::to_lowercase).collect();
         let meaningful = words.iter().filter(|word| !FILLERS.contains(&word.as_str()));
 
@@ -41,7 +37,7 @@ impl Query {
     }
 
     /// Counts the terms that occur in a text.
-    fn terms_in(&self, text: &str) -> usize {
+    pub(super) fn terms_in(&self, text: &str) -> usize {
         let found: Vec<_> = terms(text).collect();
         let occurs = |term: &&String| found.iter().any(|other| are_alike(term, other));
 
@@ -49,12 +45,12 @@ impl Query {
     }
 
     /// Counts the words of a name that were typed just so.
-    fn words_in(&self, name: &str) -> usize {
+    pub(super) fn words_in(&self, name: &str) -> usize {
         let same = words_of(name).filter(|word| self.words.iter().any(|typed| typed == word));
         same.count()
     }
 
-    fn is_answered_by(&self, text: &str) -> bool {
+    pub(super) fn is_answered_by(&self, text: &str) -> bool {
         !self.terms.is_empty() && self.terms_in(text) == self.terms.len()
     }
 
@@ -89,12 +85,12 @@ impl Query {
         Some(format!("See '{heading}' in 'kt help {page}'."))
     }
 
-    fn in_page_of(&self, command: &str) -> Option<String> {
+    pub(super) fn in_page_of(&self, command: &str) -> Option<String> {
         self.in_manual(Some(search::page_of(command)?))
     }
 }
 
-fn words_of(name: &str) -> impl Iterator<Item = &str> {
+pub(super) fn words_of(name: &str) -> impl Iterator<Item = &str> {
     name.split(|letter: char| !letter.is_alphanumeric())
         .filter(|word| !word.is_empty())
 }
@@ -104,14 +100,14 @@ fn are_alike(typed: &str, found: &str) -> bool {
 }
 
 /// Hints for a verb that `noun` lacks.
-pub(super) fn verb_hints(noun: &str, typed: &str) -> Vec<String> {
+pub(super) fn verb_hints(noun: &'static str, typed: &str) -> Vec<String> {
     let query = Query::new(typed);
 
-    let verbs = registry::noun(noun).into_iter().flat_map(|noun| noun.verbs);
-    let found = query.best(verbs, |verb| (verb.last_word(), verb.summary().to_owned()));
+    let node = tree::node(noun);
+    let found = query.best(node.get_subcommands(), |verb| (verb.get_name(), summary(verb)));
 
-    let mut hints = options::of_verbs(noun, &query);
-    hints.extend(found.iter().map(|verb| describe_verb(verb)));
+    let mut hints = related_options::of_verbs(&node, &query);
+    hints.extend(found.iter().map(|verb| describe_verb(noun, verb)));
     if found.is_empty() {
         let elsewhere = || Some(format!("{typed} is an action of 'kt {}'.", with_verb(typed)?.noun()));
         hints.extend(query.in_page_of(noun).or_else(elsewhere));
@@ -121,28 +117,17 @@ pub(super) fn verb_hints(noun: &str, typed: &str) -> Vec<String> {
 
 /// Hints for a command line without a verb: the verbs that take all of its options, or else those that an unknown
 /// option is about.
-pub(super) fn missing_verb_hints(noun: &str, words: &[String]) -> Vec<String> {
-    let verbs = registry::noun(noun).map_or(&[][..], |noun| noun.verbs);
-    let has_option = |verb: &Command, long: &str| parser::find_option(&parser::of(verb), long).is_some();
-
-    let options = words
-        .iter()
-        .filter_map(|word| word.strip_prefix("--")?.split('=').next());
-    let options: Vec<_> = options
-        .filter(|long| !vocabulary::is_global(&format!("--{long}")))
-        .collect();
-
-    if let Some(unknown) = options
-        .iter()
-        .find(|long| verbs.iter().all(|verb| !has_option(verb, long)))
-    {
-        return verb_hints(noun, unknown);
+pub(super) fn missing_verb_hints(line: &Line) -> Vec<String> {
+    if let Some(unknown) = line.options().find(|option| option.long.is_none()) {
+        return verb_hints(line.name, unknown.spelling.trim_start_matches('-'));
     }
 
-    let fitting = verbs
-        .iter()
-        .filter(|verb| options.iter().all(|long| has_option(verb, long)));
-    let hints: Vec<_> = fitting.map(|verb| describe_verb(verb)).collect();
+    let is_global = |option: &&tokens::Given| line.declaration(option).is_some_and(tree::is_global);
+    let options: Vec<_> = line.options().filter(|option| !is_global(option)).collect();
+    let takes_all = |verb: &&Command| options.iter().all(|option| super::has_option(verb, &option.spelling));
+
+    let fitting = line.node.get_subcommands().filter(takes_all);
+    let hints: Vec<_> = fitting.map(|verb| describe_verb(line.name, verb)).collect();
     if hints.len() > MAX_RESULTS || options.is_empty() {
         Vec::new()
     } else {
@@ -150,12 +135,16 @@ pub(super) fn missing_verb_hints(noun: &str, words: &[String]) -> Vec<String> {
     }
 }
 
-fn describe_verb(verb: &Command) -> String {
-    format!("kt {}: {}", verb.name, verb.summary())
+fn describe_verb(noun: &str, verb: &Command) -> String {
+    format!("kt {noun} {}: {}", verb.get_name(), summary(verb))
+}
+
+fn summary(verb: &Command) -> String {
+    verb.get_about().map(ToString::to_string).unwrap_or_default()
 }
 
 /// The only command that has this verb.
-fn with_verb(verb: &str) -> Option<&'static Command> {
+fn with_verb(verb: &str) -> Option<&'static crate::definition::Command> {
     let mut owners = registry::commands().filter(|command| command.name == format!("{} {verb}", command.noun()));
     let owner = owners.next()?;
 

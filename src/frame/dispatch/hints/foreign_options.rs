@@ -1,8 +1,8 @@
 //! Translates the options of other tools, and corrects mistyped ones.
 
-use super::super::tokens::{GivenOption, Token};
-use super::super::{Line, vocabulary};
-use crate::args::spelling::corrected_option;
+use crate::dispatch::aliases;
+use crate::dispatch::arrange::Line;
+use crate::dispatch::tokens::{self, Given, Token};
 
 /// `None` if the option stays as it is.
 type Replacement = Option<Vec<Token>>;
@@ -12,15 +12,17 @@ const REMOVED: Replacement = Some(Vec::new());
 pub(super) fn correct(line: &Line, token: &Token) -> Replacement {
     let Token::Option(option) = token else { return None };
 
-    let for_command = match line.syntax.name.as_str() {
+    let for_command = match line.name {
         "consume" => for_consume(line, option),
         "delete-records" => for_delete_records(option),
         "get-offsets" => for_get_offsets(option),
-        "groups delete-offsets" => for_group_scope(line, option),
         "produce" => for_produce(line, option),
         "topics" => for_topics(option),
-        "users" if vocabulary::is_password(&option.spelling) => REMOVED,
-        _ if line.syntax.has("to-earliest") => for_reset(option).or_else(|| for_group_scope(line, option)),
+        "users" if is_password(&option.spelling) => REMOVED,
+        _ if tokens::find(&line.levels(), "--to-earliest").is_some() => {
+            for_reset(option).or_else(|| for_group_scope(line, option))
+        }
+        _ if line.target().name().ends_with("groups delete-offsets") => for_group_scope(line, option),
         _ => None,
     };
     for_command
@@ -28,7 +30,7 @@ pub(super) fn correct(line: &Line, token: &Token) -> Replacement {
         .or_else(|| for_typo(line, option))
 }
 
-fn parts(option: &GivenOption) -> (&str, Option<&str>) {
+fn parts(option: &Given) -> (&str, Option<&str>) {
     (&option.spelling, option.value.as_deref())
 }
 
@@ -41,9 +43,9 @@ fn with_value(long: &str, value: &str) -> Replacement {
 }
 
 /// An unknown flag seems to take the next word as its value. That word must stay.
-fn replace_flag(option: &GivenOption, replacement: Replacement) -> Replacement {
+fn replace_flag(option: &Given, replacement: Replacement) -> Replacement {
     let mut tokens = replacement?;
-    tokens.extend(option.next_word());
+    tokens.extend(option.as_typed.get(1).cloned().map(Token::Word));
     Some(tokens)
 }
 
@@ -55,7 +57,7 @@ fn values<'a>(line: &'a Line, spellings: &[&str]) -> Vec<&'a str> {
     line.tokens.iter().filter_map(value).collect()
 }
 
-fn for_reset(option: &GivenOption) -> Replacement {
+fn for_reset(option: &Given) -> Replacement {
     match parts(option) {
         ("--to" | "--offset" | "-o", Some("start" | "beginning" | "earliest" | "oldest")) => flag("to-earliest"),
         ("--to" | "--offset" | "-o", Some("end" | "latest" | "newest")) => flag("to-latest"),
@@ -71,7 +73,7 @@ fn for_reset(option: &GivenOption) -> Replacement {
 }
 
 /// The group commands take partitions as a part of the topic: `--topic orders:0,1`.
-fn for_group_scope(line: &Line, option: &GivenOption) -> Replacement {
+fn for_group_scope(line: &Line, option: &Given) -> Replacement {
     let topics = values(line, &["-t", "--topic"]);
     let partitions = values(line, &["-p", "--partition"]);
     let can_merge = matches!(topics[..], [topic] if !topic.contains(':')) && !partitions.is_empty();
@@ -89,7 +91,7 @@ fn for_group_scope(line: &Line, option: &GivenOption) -> Replacement {
     }
 }
 
-fn for_consume(line: &Line, option: &GivenOption) -> Replacement {
+fn for_consume(line: &Line, option: &Given) -> Replacement {
     match parts(option) {
         ("-o" | "--offset", Some(":end")) => REMOVED,
         ("-o", Some(offset @ ("beginning" | "start" | "end" | "oldest" | "newest"))) => with_value("offset", offset),
@@ -112,7 +114,7 @@ fn for_consume(line: &Line, option: &GivenOption) -> Replacement {
     }
 }
 
-fn for_produce(line: &Line, option: &GivenOption) -> Replacement {
+fn for_produce(line: &Line, option: &Given) -> Replacement {
     match parts(option) {
         ("-H", Some(header)) if header.contains(':') && !header.contains('=') => {
             with_value("header", &header.replacen(':', "=", 1))
@@ -123,7 +125,7 @@ fn for_produce(line: &Line, option: &GivenOption) -> Replacement {
 }
 
 /// Other tools have one option that turns keys on, and another for the separator.
-fn for_keys(line: &Line, option: &GivenOption) -> Replacement {
+fn for_keys(line: &Line, option: &Given) -> Replacement {
     const SEPARATORS: [&str; 2] = ["--delimiter", "--separator"];
     let has_separator = line.has("key-separator") || !values(line, &SEPARATORS).is_empty();
 
@@ -135,7 +137,7 @@ fn for_keys(line: &Line, option: &GivenOption) -> Replacement {
     }
 }
 
-fn for_topics(option: &GivenOption) -> Replacement {
+fn for_topics(option: &Given) -> Replacement {
     match parts(option) {
         ("-p" | "-a" | "-c", None) => REMOVED,
         // rpk takes the number of partitions to add.
@@ -144,7 +146,7 @@ fn for_topics(option: &GivenOption) -> Replacement {
     }
 }
 
-fn for_delete_records(option: &GivenOption) -> Replacement {
+fn for_delete_records(option: &Given) -> Replacement {
     match parts(option) {
         ("-o" | "--offset", Some("end")) => with_value("before-offset", "-1"),
         ("-o" | "--offset", Some(offset)) if offset.parse::<i64>().is_ok() => with_value("before-offset", offset),
@@ -153,7 +155,7 @@ fn for_delete_records(option: &GivenOption) -> Replacement {
 }
 
 /// kcat's `-Q` takes `-t TOPIC:PARTITION:TIMESTAMP`.
-fn for_get_offsets(option: &GivenOption) -> Replacement {
+fn for_get_offsets(option: &Given) -> Replacement {
     let ("-t", Some(query)) = parts(option) else {
         return None;
     };
@@ -162,7 +164,7 @@ fn for_get_offsets(option: &GivenOption) -> Replacement {
     Some([with_value("topic-partitions", partition)?, with_value("time", time)?].concat())
 }
 
-fn for_output(option: &GivenOption) -> Replacement {
+fn for_output(option: &Given) -> Replacement {
     match parts(option) {
         ("-J", _) => replace_flag(option, flag("json")),
         ("-o" | "--output", Some("yaml")) => flag("json"),
@@ -171,15 +173,45 @@ fn for_output(option: &GivenOption) -> Replacement {
     }
 }
 
-fn for_typo(line: &Line, option: &GivenOption) -> Replacement {
-    let is_known = option.long.is_some() || line.target().has_option(&option.spelling);
-    if is_known || vocabulary::arity(&option.spelling).is_some() {
+fn for_typo(line: &Line, option: &Given) -> Replacement {
+    if option.long.is_some() || !aliases::spellings_of(&option.spelling).is_empty() {
         return None;
     }
 
-    let typed = option.spelling.strip_prefix("--")?;
-    let names = line.syntax.options.iter().map(|option| option.long.as_str());
-    let name = corrected_option(typed, names)?;
+    match &super::nearest_options(line, &option.spelling)[..] {
+        [only] => Some(vec![Token::option(only, option.value.clone())]),
+        _ => None,
+    }
+}
 
-    Some(vec![Token::option(name, option.value.clone())])
+/// How other tools take a password.
+fn is_password(spelling: &str) -> bool {
+    spelling.starts_with("-p") || spelling == "--password"
+}
+
+/// Says why a command lacks an option that people expect.
+pub(super) fn explain(line: &Line, spelling: &str) -> Option<String> {
+    let instead = match (line.name, spelling) {
+        ("users", _) if is_password(spelling) => {
+            let why =
+                "other users can read a command line; type the password at the prompt, or pipe it to standard input";
+            return Some(why.to_owned());
+        }
+        (name, "--json") => return Some(format!("'kt {name}' has no JSON output")),
+
+        // These are kcat's.
+        ("consume", "-e") => {
+            "omit it, because without -F and -g, kt ends after the last record; with -g, write --stop-at-end"
+        }
+        ("consume", "-c") => "-n N ends after N records",
+        ("consume", "-G") => "-g GROUP reads in a group",
+        ("consume", "-J") => "-o jsonl prints JSON",
+        ("consume", "-C" | "-q" | "-u") | ("produce", "-P" | "-q") => "omit it",
+        ("produce", "-l") => "--file FILE reads a file",
+        ("produce", "-Z") => "--null '' makes empty values null",
+        ("produce", "-F") => "--command-config FILE reads settings",
+        _ => return None,
+    };
+
+    Some(format!("there is no option {spelling}; {instead}"))
 }

@@ -3,9 +3,10 @@
 //! Those that have one meaning today work under every name, with a note on stderr. That covers what any release from 2.4
 //! on has taken. For the others, `kt TOOL` names the replacement, and a script does so on a terminal.
 
-use super::syntax::Syntax;
-use super::tokens::{self, GivenOption, Token};
-use super::{Line, Mistake, Notes};
+use super::arrange::{Line, Notes};
+use super::mistake::Mistake;
+use super::tokens::{self, Given, Token};
+use super::{registry, tree};
 use crate::Tool;
 use crate::args::opts::{Arity, BOOTSTRAP_SERVER};
 use crate::cluster::zookeeper;
@@ -94,15 +95,27 @@ pub struct Updated {
     pub notes: Notes,
 }
 
-pub fn update(tool: &Tool, arguments: &[String]) -> Result<Updated, Mistake> {
-    let mut line = Line::new(tool.names[0], arguments, &[]);
-    line.replace_options(replace)?;
+pub fn update(tool: &'static Tool, arguments: &[String]) -> Result<Updated, Mistake> {
+    let node = tree::of_script(tool);
+    let levels: Vec<_> = [&node].into_iter().chain(node.get_subcommands()).collect();
+    let mut line = Line {
+        name: tool.names[0],
+        tokens: tokens::split(&levels, arguments, |word| node.find_subcommand(word).is_some()),
+        node,
+        verb: None,
+        notes: Notes::default(),
+    };
+
+    // The arguments of `kafka-run-class.sh` are those of any program.
+    if !registry::passes_arguments_on(line.name) {
+        line.replace_options(replace)?;
+    }
 
     // Otherwise, Kafka's parser gets the words exactly as they were typed.
     let has_changed = !line.notes.warnings.is_empty();
     Ok(Updated {
         arguments: if has_changed {
-            tokens::join(line.tokens)
+            tokens::join(&line.tokens)
         } else {
             arguments.to_vec()
         },
@@ -110,27 +123,10 @@ pub fn update(tool: &Tool, arguments: &[String]) -> Result<Updated, Mistake> {
     })
 }
 
-/// What takes the place of one of kcat's options in `kt consume` or `kt produce`.
-pub(super) fn instead_of_kcats(command: &str, spelling: &str) -> Option<&'static str> {
-    match (command, spelling) {
-        ("consume", "-e") => {
-            Some("omit it, because without -F and -g, kt ends after the last record; with -g, write --stop-at-end")
-        }
-        ("consume", "-c") => Some("-n N ends after N records"),
-        ("consume", "-G") => Some("-g GROUP reads in a group"),
-        ("consume", "-J") => Some("-o jsonl prints JSON"),
-        ("consume", "-C" | "-q" | "-u") | ("produce", "-P" | "-q") => Some("omit it"),
-        ("produce", "-l") => Some("--file FILE reads a file"),
-        ("produce", "-Z") => Some("--null '' makes empty values null"),
-        ("produce", "-F") => Some("--command-config FILE reads settings"),
-        _ => None,
-    }
-}
-
-pub(super) fn replace(line: &mut Line, option: &GivenOption) -> Result<Option<Vec<Token>>, Mistake> {
+pub(super) fn replace(line: &mut Line, option: &Given) -> Result<Option<Vec<Token>>, Mistake> {
     let name = option.spelling.trim_start_matches('-');
 
-    let fate = fate(&line.syntax, name);
+    let fate = fate(line, name);
     if fate.is_some() {
         line.notes.removed_options.push(name.to_owned());
     }
@@ -139,7 +135,7 @@ pub(super) fn replace(line: &mut Line, option: &GivenOption) -> Result<Option<Ve
         // As in the releases that had both.
         (Some(Renamed(new)), _) if line.has(new) => Ok(Some(overridden(line, name, new))),
         (Some(ZooKeeper | ZooKeeperProperty), _) if line.has(BOOTSTRAP_SERVER.name) => {
-            if !TOOK_BOTH_ADDRESSES.contains(&line.syntax.name.as_str()) {
+            if !TOOK_BOTH_ADDRESSES.contains(&line.name) {
                 return Err(Mistake::RemovedOption {
                     option: name.to_owned(),
                     instead: "kt takes it only without --bootstrap-server, which could be another cluster",
@@ -171,8 +167,8 @@ pub(super) fn replace(line: &mut Line, option: &GivenOption) -> Result<Option<Ve
         },
         (Some(Ignored(arity)), _) => {
             line.warn(format!("--{name} is no longer needed, and has no effect"));
-            let next_argument = option.next_word().filter(|_| arity == Arity::Flag);
-            Ok(Some(Vec::from_iter(next_argument)))
+            let next_argument = option.as_typed.get(1).filter(|_| arity == Arity::Flag);
+            Ok(Some(Vec::from_iter(next_argument.cloned().map(Token::Word))))
         }
         (Some(Gone(instead)), _) => Err(Mistake::RemovedOption {
             option: name.to_owned(),
@@ -206,19 +202,29 @@ fn look_up_brokers(line: &mut Line, option: &str, address: &str) -> Vec<Token> {
     vec![Token::option(BOOTSTRAP_SERVER.name, Some(servers))]
 }
 
-/// Whether an earlier release of Kafka's tool had this option.
-pub(super) fn was_option(syntax: &Syntax, spelling: &str) -> bool {
-    fate(syntax, spelling.trim_start_matches('-')).is_some()
+/// Whether any of Kafka's tools had an option that is spelled like this.
+pub(super) fn has_name(spelling: &str) -> bool {
+    OPTIONS.iter().any(|(old, ..)| *old == spelling.trim_start_matches('-'))
 }
 
-pub fn fate(syntax: &Syntax, name: &str) -> Option<Fate> {
+/// Whether an earlier release of the line's tool had this option.
+pub(super) fn had(line: &Line, spelling: &str) -> bool {
+    fate(line, spelling.trim_start_matches('-')).is_some()
+}
+
+pub fn fate(line: &Line, name: &str) -> Option<Fate> {
     let (_, tools, fate) = OPTIONS.iter().find(|(old, ..)| *old == name)?;
+    let script = registry::script(&line.path().join(" ")).or_else(|| registry::script(line.name));
+    let is_declared = |long: &str| tokens::find(&line.levels(), &format!("--{long}")).is_some();
+
     let had_it = match tools {
-        [] => syntax.has_anywhere(BOOTSTRAP_SERVER.name),
-        _ => tools.contains(&syntax.name.as_str()),
+        [] => is_declared(BOOTSTRAP_SERVER.name),
+        _ => script.is_some_and(|tool| tools.contains(&tool.names[0])),
     };
 
-    (had_it && !syntax.has_anywhere(name)).then_some(*fate)
+    // `--broker-list` is an option of `reassign-partitions`, though only of one action.
+    let has_it = is_declared(name) || script.is_some_and(|tool| tool.opts.iter().any(|option| option.name == name));
+    (had_it && !has_it).then_some(*fate)
 }
 
 fn class_today(class: &str, notes: &mut Vec<String>) -> Result<String, Mistake> {

@@ -1,6 +1,7 @@
 //! Translates the words with which other tools name a command.
 
-use super::super::{names, vocabulary, with_command};
+use super::guesses::with_command;
+use crate::dispatch::{aliases, arrange, registry};
 
 /// How other tools begin a command, and how `kt` does. The longest match applies.
 const PHRASES: &[(&str, &str)] = &[
@@ -67,14 +68,10 @@ const KCAT_MODES: &[(&str, &str)] = &[
     ("-Q", "get-offsets"),
 ];
 
-/// The full name of the command that a word stands for.
-pub(super) fn command_name(word: &str) -> Option<String> {
-    super::read(&[word.to_owned()]).map(|line| line.name.to_owned())
-}
-
 /// Corrects the words that name the command.
 pub(super) fn rephrase(words: &[String]) -> Option<Vec<String>> {
-    let (options, rest) = words.split_at(names::leading_options(words).min(words.len()));
+    // kcat has only options, and a line that starts with a command is not one of kcat's.
+    let (options, rest) = words.split_at(arrange::position_of_command(words));
 
     from_kcat(options, words).or_else(|| Some([options.to_vec(), from_subcommands(rest)?].concat()))
 }
@@ -98,15 +95,15 @@ fn from_subcommands(words: &[String]) -> Option<Vec<String>> {
     if let [first, rest @ ..] = words
         && first == "kafka"
     {
-        return from_subcommands(rest).or_else(|| command_name(rest.first()?).map(|_| rest.to_vec()));
+        return from_subcommands(rest).or_else(|| registry::canonical_name(rest.first()?).map(|_| rest.to_vec()));
     }
 
     let (first, rest) = words.split_first()?;
-    let noun = command_name(first);
+    let noun = registry::canonical_name(first);
 
     for used in (1..=rest.len().min(3)).rev() {
         let after = |start: &str| phrase(&format!("{start} {}", rest[..used].join(" ")));
-        if let Some(command) = after(first).or_else(|| after(noun.as_ref()?)) {
+        if let Some(command) = after(first).or_else(|| after(noun?)) {
             return Some(with_command(command, rest[used..].to_vec()));
         }
     }
@@ -127,13 +124,13 @@ fn phrase(typed: &str) -> Option<&'static str> {
 
 /// kubectl's order: `describe topic orders`, or `describe topic/orders`.
 fn from_verb_first(verb: &str, rest: &[String]) -> Option<Vec<String>> {
-    if verb != "purge" && vocabulary::verbs(verb).is_empty() {
+    if verb != "purge" && aliases::verbs(verb).is_empty() {
         return None;
     }
 
     let mut resource = rest.first()?.splitn(2, '/');
     let typed = resource.next()?;
-    let noun = command_name(typed).filter(|noun| typed.len() + 1 >= noun.len() || !noun.starts_with(typed))?;
+    let noun = registry::name_before(typed, Some(&"list".to_owned()))?;
     let arguments: Vec<String> = resource.map(str::to_owned).chain(rest[1..].iter().cloned()).collect();
 
     let names_something = arguments.first().is_some_and(|word| !word.starts_with('-'));
