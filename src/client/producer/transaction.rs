@@ -125,15 +125,6 @@ impl Producer {
         aborted.map_err(|cause| transaction_error(&transaction.transactional_id, cause))
     }
 
-    /// Commits a transaction together with offsets of a group.
-    pub fn commit_with_offsets<'a>(
-        &'a mut self,
-        group: &'a str,
-        offsets: &'a [(TopicPartition, i64)],
-    ) -> BoxFuture<'a, Result<(), Error>> {
-        self.commit_with_metadata(group, offsets, "")
-    }
-
     /// Like [`Self::commit_with_offsets`], with the same metadata for each offset.
     #[doc(hidden)]
     pub fn commit_with_metadata<'a>(

@@ -124,11 +124,6 @@ impl Nodes for Embedded {
     }
 }
 
-/// The console of `kt broker --ui`. `props` are a client's.
-pub async fn of_embedded(cluster: &kt_broker::Cluster, props: Properties, host: &str, port: u16) -> CliResult<Console> {
-    start_embedded(cluster, props, host, port, None).await
-}
-
 pub(crate) async fn start_embedded(
     cluster: &kt_broker::Cluster,
     props: Properties,

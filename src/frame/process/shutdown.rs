@@ -68,15 +68,6 @@ impl ShutdownSignal {
         Ok(Self(STATE.signal.subscribe()))
     }
 
-    /// Like [`ShutdownSignal::listen`], for a tool that prints a result at its end. Returns `None` for a script, which a
-    /// signal ends without one, like Kafka's.
-    ///
-    /// # Errors
-    /// See [`ShutdownSignal::listen`].
-    pub fn listen_for_result(ui: &Ui) -> CliResult<Option<Self>> {
-        ui.dialect().has_safeguards().then(Self::listen).transpose()
-    }
-
     /// Waits for a signal and returns the exit code for it. The future can be dropped while it waits.
     pub async fn requested(&mut self) -> CliError {
         let received = self.0.wait_for(Option::is_some).await.map(|signal| *signal);

@@ -163,8 +163,6 @@ pub fn print_losses(ui: &mut Ui, losses: &[Loss]) -> CliResult {
     losses.iter().try_for_each(|loss| ui.print_err(&loss.to_string()))
 }
 
-pub const LOSS_QUESTION: &str = "This cannot be undone. Continue?";
-
 /// Says on stderr what a dry run would have destroyed for good.
 ///
 /// # Errors

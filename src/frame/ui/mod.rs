@@ -162,7 +162,7 @@ impl Ui {
         }
     }
 
-    /// Uses the given streams, for tests. Neither counts as a terminal, unless [`Ui::set_screen`] says so.
+    /// Uses the given streams, for tests. Neither counts as a terminal.
     pub fn with_streams(invocation: Invocation, out: Box<dyn Write + Send>, err: Box<dyn Write + Send>) -> Self {
         Self {
             invocation,
@@ -187,12 +187,6 @@ impl Ui {
             accepted_questions: Arc::default(),
             found_harms: None,
         }
-    }
-
-    /// Treats stdout as a terminal of this size, for tests.
-    pub fn set_screen(&mut self, screen: Screen) {
-        self.screen = Some(screen);
-        self.out.inner.is_on = self.out_is_for_people();
     }
 
     /// The stream for data.
@@ -370,16 +364,6 @@ impl Ui {
         self.err_is_terminal
     }
 
-    /// Waits for Enter. Returns false if the user wants to stop, or at the end of stdin.
-    pub fn wait_for_enter(&mut self) -> CliResult<bool> {
-        self.out.flush()?;
-        write!(self.err(), "\nPress Enter to continue, or q and Enter to stop. ")?;
-        self.err().flush()?;
-        let mut answer = String::new();
-        let read = io::stdin().read_line(&mut answer)?;
-        Ok(read > 0 && !answer.trim().eq_ignore_ascii_case("q"))
-    }
-
     /// Prints a line to stderr. Flushes stdout first to keep the output in order. `kt TOOL` leaves out the names of
     /// Java's exceptions.
     pub fn print_err(&mut self, line: &str) -> CliResult {
@@ -497,15 +481,3 @@ impl OutputArgs {
     }
 }
 
-/// A byte progress bar on stderr. Hidden unless stderr is a terminal and `total` is known.
-pub fn progress_bytes(ui: &Ui, total: Option<u64>) -> indicatif::ProgressBar {
-    match total {
-        Some(total) if ui.err_is_terminal() => {
-            let bar = indicatif::ProgressBar::new(total);
-            let style = indicatif::ProgressStyle::with_template("{bar:40} {bytes}/{total_bytes} {bytes_per_sec} {eta}");
-            bar.set_style(style.unwrap_or_else(|_| indicatif::ProgressStyle::default_bar()));
-            bar
-        }
-        _ => indicatif::ProgressBar::hidden(),
-    }
-}

@@ -54,9 +54,7 @@ impl Harm {
 
     /// The safe way as a sentence.
     fn advice(&self) -> String {
-        let mut letters = self.safe_way.chars();
-        let first = letters.next().unwrap_or_default();
-        let text = format!("{}{}", first.to_uppercase(), letters.as_str());
+        let text = crate::words::capitalized(&self.safe_way);
 
         match &self.command {
             // A period would become a part of the command that the user copies.

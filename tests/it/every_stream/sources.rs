@@ -89,7 +89,7 @@ pub fn files_with(texts: &[&str]) -> BTreeSet<String> {
             .iter()
             .any(|dir| name.starts_with(dir));
         let code = std::fs::read_to_string(&path).expect("a text");
-        if !is_exempt && !name.contains("released") && texts.iter().any(|text| code.contains(text)) {
+        if !is_exempt && texts.iter().any(|text| code.contains(text)) {
             found.insert(name.into_owned());
         }
     }

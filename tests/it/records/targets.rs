@@ -29,7 +29,6 @@ const WRITERS: [(&str, Option<&str>); 20] = [
     ),
     ("extras/copy", Some("extras/copy/cluster/prepare.rs")),
     ("client", None),
-    ("ops/released", None),
     ("perf", None),
     ("schemas/registry", None),
     ("tools/perf_test", None),

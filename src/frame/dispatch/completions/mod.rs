@@ -384,11 +384,6 @@ pub fn of_option(option: &Opt) -> Option<ArgValueCompleter> {
     Some(ArgValueCompleter::new(move |prefix: &OsStr| candidates(values, prefix)))
 }
 
-/// Completes the name of a context that exists.
-pub fn of_contexts() -> ArgValueCompleter {
-    ArgValueCompleter::new(|prefix: &OsStr| candidates(Values::Contexts, prefix))
-}
-
 /// Completes the words without dashes: first an action, then what it applies to.
 pub fn of_words(tool: &'static Tool) -> ArgValueCompleter {
     ArgValueCompleter::new(move |prefix: &OsStr| {
