@@ -118,7 +118,13 @@ pub fn of_command(command: &'static definition::Command) -> Command {
     if let Some(tool) = script {
         node = node.mut_args(|arg| as_in_script(arg, tool));
     }
-    add_globals(add_version(node, script))
+    node = add_globals(add_version(node, script));
+
+    // Where Kafka's script has `--verbose`, another action must not take it for `-v`.
+    if script.is_some_and(|tool| tool.opts.iter().any(|option| option.name == "verbose")) {
+        node = node.mut_arg(LOG_REQUESTS.name, |arg| arg.alias(None));
+    }
+    node
 }
 
 fn ignored(long: &'static str, script: Option<&'static Tool>) -> Arg {
@@ -238,10 +244,8 @@ fn add_options_of_actions(mut noun: Command) -> Command {
     let mut options = Vec::new();
 
     for verb in verbs.iter().filter(|verb| verb.has_long_flag) {
-        options.insert(
-            0,
-            script_node::argument(&Opt::flag(verb.last_word()).help(verb.summary())),
-        );
+        let action = script_node::argument(&Opt::flag(verb.last_word()).help(verb.summary()));
+        options.insert(0, action.display_order(0));
 
         let declared = noun.find_subcommand(verb.last_word()).into_iter();
         options.extend(declared.flat_map(Command::get_arguments).filter_map(without_rules));
@@ -270,6 +274,11 @@ fn without_rules(option: &Arg) -> Option<Arg> {
         .short(option.get_short())
         .help(option.get_help().cloned().unwrap_or_default())
         .help_heading(is_global(option).then_some(HEADING))
+        .display_order(if is_global(option) {
+            option.get_display_order()
+        } else {
+            0
+        })
         .hide(option.is_hide_set())
         .action(ArgAction::SetTrue);
 

@@ -480,4 +480,3 @@ impl OutputArgs {
         self.jq.iter().try_for_each(|jq| ui.set_jq(jq, jq_format))
     }
 }
-

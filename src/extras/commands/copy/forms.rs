@@ -42,6 +42,7 @@ const NOT_FOR_RESTORE: &[&str] = &["from_config", "compress", "encrypt_to", "kee
 
 #[derive(Debug, clap::Args)]
 #[command(mut_arg("to", as_place), mut_args(|arg| adapt(arg, NOT_FOR_CREATE)))]
+#[command(mut_group("sides", |sides| sides.required(false)))]
 struct CreateArgs {
     #[command(flatten)]
     copy: Args,
@@ -49,6 +50,7 @@ struct CreateArgs {
 
 #[derive(Debug, clap::Args)]
 #[command(mut_arg("from", as_place), mut_args(|arg| adapt(arg, NOT_FOR_RESTORE)))]
+#[command(mut_group("sides", |sides| sides.required(false)))]
 struct RestoreArgs {
     #[command(flatten)]
     copy: Args,

@@ -52,7 +52,6 @@ pub(super) static OF_ANY_KIND: Command = Command {
         ("kt groups list --state empty", "List those without members"),
     ],
     shapes: &[&list_all::GROUPS],
-    ignores: IGNORED_BY_LISTS,
     ..Command::of::<AnyKindArgs>()
 };
 

@@ -18,10 +18,15 @@ pub(super) static COMMAND: Command = Command {
     ignores: &[
         "bootstrap-server",
         "command-config",
+        "command-property",
+        "context",
         "dry-run",
         "group",
+        "map",
         "timeout",
         "topic",
+        "via",
+        "wait",
     ],
     ..Command::of::<Args>()
 };
