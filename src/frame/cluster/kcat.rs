@@ -48,6 +48,15 @@ const VALUES: &[(&str, &str, &str)] = &[
     ("ssl.endpoint.identification.algorithm", "none", ""),
 ];
 
+/// The boolean settings that both have. librdkafka also takes `1`, `t`, `0` and `f` for them.
+const BOOLEANS: [&str; 5] = [
+    "allow.auto.create.topics",
+    "check.crcs",
+    "enable.auto.commit",
+    "enable.idempotence",
+    "enable.metrics.push",
+];
+
 /// A key of [`TUNING`], a value with a special meaning for librdkafka, and the value that means the same for Java.
 #[rustfmt::skip] // one per line
 const SPECIAL_VALUES: &[(&str, &str, &str)] = &[
@@ -105,13 +114,17 @@ fn rename_tuning(props: &mut Properties) {
         }
     }
 
+    rename(props, TUNING);
+
     // Java has no fractions of a millisecond.
-    const LINGER: &str = "queue.buffering.max.ms";
-    if let Some(ms) = props.get(LINGER).and_then(|ms| ms.trim().parse::<f64>().ok()) {
+    const LINGER: &str = "linger.ms";
+    if let Some(text) = props.get(LINGER).map(str::trim)
+        && text.parse::<i64>().is_err()
+        && let Ok(ms) = text.parse::<f64>()
+        && ms >= 0.0
+    {
         props.set(LINGER, ms.ceil().to_string());
     }
-
-    rename(props, TUNING);
 }
 
 /// Gives a producer's settings their Java names, wherever they come from. `compression.type` must have its last value.
@@ -157,6 +170,14 @@ fn rename(props: &mut Properties, names: &[(&str, &str)]) {
     for (key, librdkafkas, javas) in VALUES {
         if props.get(key) == Some(librdkafkas) {
             props.set(*key, *javas);
+        }
+    }
+
+    for key in BOOLEANS {
+        match props.get(key).map(str::trim) {
+            Some("1" | "t" | "T") => props.set(key, "true"),
+            Some("0" | "f" | "F") => props.set(key, "false"),
+            _ => {}
         }
     }
 }
