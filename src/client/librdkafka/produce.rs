@@ -11,8 +11,10 @@
 //! - `in_order` resends batches that were too large for the topic, without changing the order of records. While the
 //!   topic's size limit is unknown, it holds records back and sends them in *rounds* of one batch for each partition.
 //! - `deadline` enforces `delivery.timeout.ms` without writing records twice.
+//! - `fatal` handles librdkafka's fatal errors.
 
 mod deadline;
+mod fatal;
 mod in_order;
 mod many;
 mod reports;
@@ -27,7 +29,7 @@ use parking_lot::Mutex;
 use rdkafka::IntoOpaque;
 use rdkafka::client::{Client, ClientContext};
 use rdkafka::error::KafkaError;
-use rdkafka::message::{BorrowedMessage, DeliveryResult, Header, Message as _, OwnedHeaders};
+use rdkafka::message::{BorrowedMessage, DeliveryResult, Header, Message as _, OwnedHeaders, OwnedMessage, Timestamp};
 use rdkafka::producer::{BaseRecord, Producer as _, ProducerContext, ThreadedProducer};
 use rdkafka::types::RDKafkaErrorCode;
 
@@ -187,12 +189,17 @@ impl ProducerContext<Partitioner> for Context {
         };
 
         let was_purged = matches!(error, KafkaError::MessageProduction(PurgeQueue | PurgeInflight));
-        if was_purged && let Some(deadline) = reports.deadline.get() {
+        let has_stopped_producer = fatal::was_out_of_sequence(error) && doubts.is_some_and(Doubts::has_fatal_error);
+
+        if (was_purged || has_stopped_producer)
+            && let Some(deadline) = reports.deadline.get()
+        {
             return deadline.add_purged(Purged {
                 message: message.detach(),
                 tag,
                 error: error.clone(),
-                is_possibly_persisted: is_possibly_persisted(message),
+                // The broker has not stored the attempt that it has rejected, and `Doubts` knows the earlier ones.
+                is_possibly_persisted: was_purged && is_possibly_persisted(message),
             });
         }
 
@@ -203,7 +210,30 @@ impl ProducerContext<Partitioner> for Context {
         if was_too_large && !is_in_doubt && self.rules().may_fit_smaller_batch(message, tag.header_bytes) {
             reports.queue_for_resend(message, tag);
         } else {
-            reports.fail(message, tag, to_api_error(error), may_be_written);
+            reports.fail(message, tag, self.explain(error, may_be_written), may_be_written);
+        }
+    }
+}
+
+impl Context {
+    /// Converts the error of a delivery report. librdkafka has the same error for a record whose delivery timeout has
+    /// passed, and for one whose last retry has timed out.
+    fn explain(&self, error: &KafkaError, may_be_written: bool) -> ApiError {
+        const NO_RETRY_LEFT: &str = "No response within request.timeout.ms, and no retries are left";
+
+        if error.rdkafka_error_code() != Some(RDKafkaErrorCode::MessageTimedOut) {
+            return to_api_error(error);
+        }
+
+        if self.extra().deadline.get().is_some() {
+            // librdkafka's delivery timeout is off.
+            ApiError::timeout(format!("{NO_RETRY_LEFT}; raise it with --request-timeout-ms"))
+        } else if may_be_written {
+            ApiError::timeout(format!(
+                "{NO_RETRY_LEFT}, or delivery.timeout.ms has passed; raise the former with --request-timeout-ms"
+            ))
+        } else {
+            expired()
         }
     }
 }
@@ -346,7 +376,13 @@ impl Producer {
         self.note_timestamp(record.timestamp);
 
         let tag = Tag { line, header_bytes };
-        if let Err(e) = enqueue(&self.inner, &record, headers, tag.pack()) {
+        let Err(e) = enqueue(&self.inner, &record, headers, tag.pack()) else {
+            return;
+        };
+
+        if self.awaits_successor() && checked_size(&self.rules().limits, &record, headers).is_ok() {
+            self.carry_refused(&to_owned_message(&record, native_headers(headers)), tag);
+        } else {
             let failure = Failure::not_written(record.topic, (record.key, record.value), line, e);
             self.reports.push_failure(failure);
         }
@@ -358,6 +394,7 @@ impl Producer {
         self.send_held();
         flush_until(&self.inner, || self.is_doomed());
         self.resend_oversized_batches();
+        self.wait_for_handover();
         report_purged(&self.inner);
     }
 
@@ -504,12 +541,13 @@ impl Producer {
         report_purged(&self.inner);
 
         let mut failed = std::mem::take(&mut *self.reports.failed.lock());
-        if !failed.is_empty() && self.was_denied_producer_id() {
+        if !failed.is_empty()
+            && let Some(cause) = self.fatal_error()
+        {
             // librdkafka only reports that it has dropped the records, so the real cause is filled in here.
             for failure in &mut failed {
                 if failure.record.error.code == ErrorCode::NETWORK_EXCEPTION {
-                    let cause = ErrorCode::CLUSTER_AUTHORIZATION_FAILED.into();
-                    failure.record.error = crate::producer::Error::NoProducerId(cause).into();
+                    failure.record.error = cause.clone();
                 }
             }
         }
@@ -566,20 +604,40 @@ where
     native_record.key = record.key;
     native_record.payload = record.value;
     native_record.timestamp = record.timestamp;
-
-    if !headers.is_empty() {
-        let mut native_headers = OwnedHeaders::new_with_capacity(headers.len());
-        for (name, value) in headers {
-            native_headers = native_headers.insert(Header {
-                // SAFETY: `insert` only passes the address and the length to librdkafka, which takes any bytes.
-                key: unsafe { std::str::from_utf8_unchecked(name.as_ref()) },
-                value: value.as_deref(),
-            });
-        }
-        native_record.headers = Some(native_headers);
-    }
+    native_record.headers = native_headers(headers);
 
     queue(producer, native_record, size)
+}
+
+fn native_headers(headers: &[(impl AsRef<[u8]>, Option<Vec<u8>>)]) -> Option<OwnedHeaders> {
+    if headers.is_empty() {
+        return None;
+    }
+
+    let mut native = OwnedHeaders::new_with_capacity(headers.len());
+    for (name, value) in headers {
+        native = native.insert(Header {
+            // SAFETY: `insert` only passes the address and the length to librdkafka, which takes any bytes.
+            key: unsafe { std::str::from_utf8_unchecked(name.as_ref()) },
+            value: value.as_deref(),
+        });
+    }
+    Some(native)
+}
+
+/// Copies a record into the form in which librdkafka gives records back.
+fn to_owned_message(record: &OutgoingRecord<'_>, headers: Option<OwnedHeaders>) -> OwnedMessage {
+    let no_offset = -1;
+
+    OwnedMessage::new(
+        record.value.map(<[u8]>::to_vec),
+        record.key.map(<[u8]>::to_vec),
+        record.topic.to_owned(),
+        record.timestamp.map_or(Timestamp::NotAvailable, Timestamp::CreateTime),
+        record.partition.unwrap_or(librdkafka::topic::ANY_PARTITION),
+        no_offset,
+        headers,
+    )
 }
 
 /// Hands a record of `size` bytes to librdkafka, blocking while the buffer is full. The record is already checked and

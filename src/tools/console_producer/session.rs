@@ -26,6 +26,8 @@ use super::{Delivery, Feed, input};
 
 /// By then, a producer that makes no progress has given up.
 const SLOW_END: Duration = Duration::from_secs(3);
+/// How long a producer that has failed for good waits to see whether its input has ended anyway.
+const END_OF_INPUT_WAIT: Duration = Duration::from_millis(200);
 
 pub(super) struct Session<'a> {
     pub feed: Feed,
@@ -223,6 +225,16 @@ impl Session<'_> {
         }
 
         while !(self.sender.producer.is_doomed() || self.is_atomic() && self.has_failures()) {
+            if let Some(cause) = self.sender.producer.librdkafka().and_then(Producer::fatal_error) {
+                let next = tokio::time::timeout(END_OF_INPUT_WAIT, blocks.next()).await;
+                if matches!(next, Ok(None)) {
+                    break;
+                }
+
+                let message = format!("the producer cannot write any more records: {}", cause.full_text());
+                return Ok(Some(Stop::Unsent(CliError::failed(message))));
+            }
+
             match self.sender.producer.librdkafka() {
                 Some(producer) if blocks.is_empty() => producer.send_held(),
                 Some(_) => {}

@@ -487,6 +487,22 @@ fn no_writer_doubles_a_record_after_a_refusal_in_another_partition() {
 }
 
 #[test]
+fn a_console_producer_continues_in_order_after_sequence_errors() {
+    let writers = ["kt console-producer", WRITERS[5]];
+
+    in_parallel(&writers, 2, |writer| {
+        let (user, _broker) = User::with_broker("--topic t:1");
+        user.succeed("kt install-links bin && seq 100000 > all");
+        user.succeed("kt broker-ctl fail Produce OUT_OF_ORDER_SEQUENCE_NUMBER after=2 times=3");
+
+        // The small buffer keeps the input flowing while the errors occur.
+        user.succeed(&format!("{writer} --topic t --max-memory-bytes 1000000 < all"));
+
+        user.succeed("kt consume t | cmp - all");
+    });
+}
+
+#[test]
 fn only_the_command_line_names_a_transaction() {
     let (user, _broker) = User::with_broker("--topic t:1");
     user.write("app", "transactional.id=billing");

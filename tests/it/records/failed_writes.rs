@@ -54,6 +54,32 @@ fn only_records_whose_response_was_lost_are_unknown() {
 }
 
 #[test]
+fn a_request_timeout_names_the_option_that_helps() {
+    let (user, _broker) = User::with_broker("--topic t:1");
+    user.succeed("kt broker-ctl delay Produce 3s");
+    let line = "echo x | kt console-producer t -X retries=1";
+
+    let said = user.fail(
+        &format!("{line} --request-timeout-ms 100"),
+        "raise it with --request-timeout-ms",
+    );
+
+    assert!(!said.contains("delivery.timeout.ms"), "{said}");
+}
+
+#[test]
+fn a_console_producer_that_cannot_write_does_not_wait_for_more_input() {
+    let (user, _broker) = User::with_broker("--topic t:1");
+    user.succeed("kt broker-ctl fail InitProducerId CLUSTER_AUTHORIZATION_FAILED");
+    let (mut producer, mut input) = start_with_input(&user, "kt console-producer t");
+
+    writeln!(input, "first").unwrap();
+
+    producer.wait_for("cannot write any more records");
+    assert_eq!(producer.finish().0, 1);
+}
+
+#[test]
 fn a_missing_topic_is_waited_for_once_and_not_for_each_line() {
     let (user, _broker) = User::with_broker("--override auto.create.topics.enable=false");
 
@@ -201,8 +227,11 @@ fn kt_produce_obeys_or_refuses_the_settings_of_librdkafka() {
 
     let special_values = "queue.buffering.max.ms=0.5\nmessage.timeout.ms=0\nmax.in.flight=1000000";
     user.succeed(with_file(special_values));
+    user.succeed(with_file("linger.ms=0.5\nenable.idempotence=1"));
+    user.succeed(with_file("acks=1\nenable.idempotence=0"));
 
     for (settings, complaint) in [
+        ("acks=1\nenable.idempotence=1", "Must set acks to all"),
         ("message.max.bytes=100", "max.request.size"),
         ("compression.codec=lz4\ncompression.level=3", "compression.level=3"),
         ("compression.codec=gzip\ncompression.level=12", "compression.gzip.level"),

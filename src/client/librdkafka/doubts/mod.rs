@@ -121,6 +121,21 @@ impl Doubts {
         *self.pauses.lock() = None;
     }
 
+    pub fn is_detached(&self) -> bool {
+        self.pauses.lock().is_none()
+    }
+
+    pub fn has_fatal_error(&self) -> bool {
+        let pauses = self.pauses.lock();
+        let Some(pauses) = pauses.as_ref() else { return false };
+        let mut reason: [c_char; 1] = [0];
+
+        // SAFETY: the client is alive until `detach`, which needs the lock that is held here. The call writes no more
+        // than the length of `reason`.
+        let code = unsafe { rdkafka_sys::rd_kafka_fatal_error(pauses.client.0, reason.as_mut_ptr(), reason.len()) };
+        code != rdkafka_sys::rd_kafka_resp_err_t::RD_KAFKA_RESP_ERR_NO_ERROR
+    }
+
     /// To be called before librdkafka gets a record with a timestamp of its own.
     pub fn note_timestamp(&self, timestamp_ms: i64) {
         let oldest_ms = self.oldest_timestamp_ms.fetch_min(timestamp_ms, Ordering::AcqRel);
@@ -240,6 +255,17 @@ impl Doubts {
         let is_open = |partition: &PartitionState| partition.doubt.is_some() && !is_concluded(partition);
 
         !self.partitions_with(is_open).is_empty()
+    }
+
+    /// Whether an inquiry may still find a batch in its log.
+    pub fn awaits_inquiry(&self) -> bool {
+        let state = self.state.lock();
+        let mut doubts = state
+            .partitions
+            .values()
+            .filter_map(|partition| partition.doubt.as_ref());
+
+        doubts.any(|doubt| matches!(doubt.retry, Retry::AwaitsInquiry))
     }
 
     /// Pauses all partitions for good.

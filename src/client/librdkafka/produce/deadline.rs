@@ -6,7 +6,8 @@
 //! caller continues with a new producer, the *successor*. The remaining records fail if they are overdue or may have
 //! been written. The others are *carried* over to the successor, in their order and with their age.
 //!
-//! A successor also takes over if librdkafka must not retry a batch in doubt, because it cannot skip one.
+//! A successor also takes over if librdkafka must not retry a batch in doubt, because it cannot skip one, and
+//! after a fatal sequence error.
 //!
 //! Records are identified by their *line number*, an ascending number that the caller gives each of them. Their age
 //! is not tracked for each record, but for each [`TimeBucket`]. For example, if lines 1 to 500 are sent within 100 ms,
@@ -22,6 +23,7 @@ use rdkafka::error::KafkaError;
 use rdkafka::message::{Message, OwnedMessage};
 use rdkafka::producer::{Producer as _, ThreadedProducer};
 
+use super::fatal::{is_out_of_sequence, was_out_of_sequence};
 use super::in_order::assigned_partition;
 use super::reports::{Reports, Tag};
 use super::{Context, OutgoingRecord, Producer, flush_until, thread_error, to_api_error};
@@ -98,7 +100,7 @@ impl Deadline {
     }
 
     /// Keeps an unwritten record for the successor. Returns false if its own time is up.
-    fn carry(&self, message: &OwnedMessage, tag: Tag) -> bool {
+    pub fn carry(&self, message: &OwnedMessage, tag: Tag) -> bool {
         let buckets = self.buckets.lock();
         let index = buckets.partition_point(|bucket| bucket.last_line < tag.line);
         let Some(&TimeBucket { sent_at, .. }) = buckets.get(index) else {
@@ -239,13 +241,23 @@ impl Producer {
 
     #[doc(hidden)]
     pub fn has_expired(&self) -> bool {
-        self.reports.has_expired()
+        self.reports.has_expired() || self.awaits_successor()
+    }
+
+    /// After a fatal sequence error, waits until the deadline's thread lets the purged records be carried over.
+    pub(super) fn wait_for_handover(&self) {
+        while self.awaits_successor() && !self.reports.has_expired() {
+            std::thread::sleep(PRECISION / 10);
+        }
     }
 
     /// Waits until all records have completed. Returns a producer with a new producer id that shares these reports.
     #[doc(hidden)]
     pub fn successor(&self, props: &Properties) -> Result<Self, ApiError> {
         self.flush();
+        if let Some(doubts) = self.doubts() {
+            doubts.detach();
+        }
 
         Self::with_deadline_thread(props, self.reports.clone())
     }
@@ -308,9 +320,17 @@ fn enforce_deadline(producer: &Weak<ThreadedProducer<Context, Partitioner>>, rep
 
         // The other partitions get time to resolve their doubts, but the stuck one keeps half of its timeout.
         let mut hands_over = false;
-        if doubts.needs_new_producer() {
+        let has_sequence_error = is_out_of_sequence(&producer);
+        if has_sequence_error || doubts.needs_new_producer() {
+            // After a fatal error, librdkafka retries nothing, so only an inquiry can resolve a doubt.
+            let may_resolve_doubts = if has_sequence_error {
+                doubts.awaits_inquiry() && !deadline.is_abandoned.load(Ordering::Acquire)
+            } else {
+                doubts.has_open_doubts()
+            };
+
             let waited = stuck_since.get_or_insert_with(Instant::now).elapsed();
-            hands_over = !doubts.has_open_doubts() || waited > deadline.timeout / 2;
+            hands_over = !may_resolve_doubts || waited > deadline.timeout / 2;
         }
 
         if !has_expired && (hands_over || deadline.is_overdue()) {
@@ -328,8 +348,9 @@ fn enforce_deadline(producer: &Weak<ThreadedProducer<Context, Partitioner>>, rep
         }
 
         // The backlog is discarded again and again, because a sender that was blocked on the full buffer adds more
-        // records.
-        if has_expired {
+        // records. After a fatal error, a batch that librdkafka has put back for a retry would stay there.
+        let is_dead = doubts.has_fatal_error() && !is_out_of_sequence(&producer);
+        if has_expired || is_dead {
             Backlog::of(&producer).discard();
         }
         report_purged(&producer);
@@ -350,6 +371,12 @@ pub(super) fn report_purged(producer: &ThreadedProducer<Context, Partitioner>) {
     // The lock is held to the end, so that a flush does not return while another thread is still reporting.
     let mut purged = deadline.purged.lock();
     if purged.is_empty() || producer.in_flight_count() > 0 {
+        return;
+    }
+
+    // Once a successor has taken over, the purged records are its own.
+    let is_before_handover = is_out_of_sequence(producer) && !deadline.has_expired();
+    if is_before_handover || doubts.is_detached() {
         return;
     }
     purged.sort_by_key(|record| record.tag.line);
@@ -373,7 +400,13 @@ pub(super) fn report_purged(producer: &ThreadedProducer<Context, Partitioner>) {
         if !deadline.has_expired() {
             reports.fail(message, *tag, to_api_error(&record.error), may_be_written);
         } else if may_be_written || !deadline.carry(message, *tag) {
-            reports.fail(message, *tag, expired(), may_be_written);
+            let is_rejected = was_out_of_sequence(&record.error);
+            let cause = if is_rejected {
+                to_api_error(&record.error)
+            } else {
+                expired()
+            };
+            reports.fail(message, *tag, cause, may_be_written);
         }
     }
     reports.wakeup.notify_one();

@@ -324,7 +324,13 @@ impl Producer {
         self.note_timestamp(native_record.timestamp);
 
         let bytes = RECORD_OVERHEAD + key_and_value_bytes(message.key(), message.payload()) + tag.header_bytes;
-        if let Err(e) = queue(&self.inner, native_record, record_size::of_value(bytes)) {
+        let Err(e) = queue(&self.inner, native_record, record_size::of_value(bytes)) else {
+            return;
+        };
+
+        if self.awaits_successor() {
+            self.carry_refused(message, tag);
+        } else {
             let may_be_written = false;
             self.reports.fail(message, tag, e, may_be_written);
         }

@@ -12,10 +12,12 @@ use std::time::{Duration, Instant};
 
 use rdkafka::error::KafkaError;
 use rdkafka::producer::Producer as _;
-use rdkafka::types::RDKafkaRespErr::{RD_KAFKA_RESP_ERR__QUEUE_FULL, RD_KAFKA_RESP_ERR_NO_ERROR};
+use rdkafka::types::RDKafkaRespErr::{
+    RD_KAFKA_RESP_ERR__FATAL, RD_KAFKA_RESP_ERR__QUEUE_FULL, RD_KAFKA_RESP_ERR_NO_ERROR,
+};
 use rdkafka_sys::{RD_KAFKA_MSG_F_COPY, rd_kafka_message_t};
 
-use super::{Failure, KeyAndValue, OutgoingRecord, Producer, Tag, to_api_error};
+use super::{Failure, KeyAndValue, OutgoingRecord, Producer, Tag, to_api_error, to_owned_message};
 use crate::error::ApiError;
 use crate::librdkafka::partitioner::Partitioner;
 use crate::librdkafka::record_size;
@@ -296,6 +298,23 @@ impl TopicQueue<'_> {
         }
     }
 
+    fn carry_refused(&self, partition: i32, message: &rd_kafka_message_t) {
+        let bytes = |start: *mut std::ffi::c_void, len: usize| {
+            // SAFETY: the message points to the key and the value of a record of `send_all`.
+            (!start.is_null()).then(|| unsafe { std::slice::from_raw_parts(start.cast::<u8>(), len) })
+        };
+        let record = OutgoingRecord {
+            topic: self.name,
+            partition: Some(partition),
+            key: bytes(message.key, message.key_len),
+            value: bytes(message.payload, message.len),
+            ..OutgoingRecord::default()
+        };
+
+        let tag = Tag::unpack(message._private.addr());
+        self.producer.carry_refused(&to_owned_message(&record, None), tag);
+    }
+
     /// Queues messages for one partition, and blocks while the buffer is full.
     fn queue(&self, partition: i32, mut messages: &mut [rd_kafka_message_t], should_stop: &dyn Fn() -> bool) -> usize {
         let producer = self.producer;
@@ -314,7 +333,9 @@ impl TopicQueue<'_> {
                 .position(|message| message.err == RD_KAFKA_RESP_ERR__QUEUE_FULL);
             let (attempted, rest) = messages.split_at_mut(full_at.unwrap_or(messages.len()));
             for message in attempted.iter() {
-                if message.err != RD_KAFKA_RESP_ERR_NO_ERROR {
+                if message.err == RD_KAFKA_RESP_ERR__FATAL && producer.awaits_successor() {
+                    self.carry_refused(partition, message);
+                } else if message.err != RD_KAFKA_RESP_ERR_NO_ERROR {
                     let error = to_api_error(&KafkaError::MessageProduction(message.err.into()));
                     producer.fail(self.name, message, error);
                 }
