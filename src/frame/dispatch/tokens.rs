@@ -78,7 +78,7 @@ pub fn find<'a>(levels: &[&'a Command], spelling: &str) -> Option<&'a Arg> {
 }
 
 pub(super) fn is_flag(arg: &Arg) -> bool {
-    !arg.get_action().takes_values()
+    !arg.get_action().takes_values() || arg.get_num_args().is_some_and(|range| !range.takes_values())
 }
 
 pub(super) fn may_omit_value(arg: &Arg) -> bool {
