@@ -109,7 +109,8 @@ pub fn quote_without_secrets(words: &[String]) -> String {
 }
 
 fn may_be_secret(previous: &str, word: &str) -> bool {
-    const MARKS: [&str; 8] = [
+    const MARKS: [&str; 9] = [
+        "auth-prop",
         "pass",
         "secret",
         "token",

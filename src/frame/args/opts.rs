@@ -209,10 +209,15 @@ pub const DRY_RUN: &Opt = &Opt::flag("dry-run")
     .help("Only validate, and preview what would change.");
 pub const COMMON: &[Opt] = &[*OUTPUT, *JQ, *CONTEXT, *YES, *WAIT, *VIA, *MAP, *NO_PAGER];
 
-pub(crate) fn chooses_cluster(long: &str) -> bool {
-    let mut options = CONNECTION.into_iter().chain([CONTEXT, VIA, MAP, PROPERTY]);
+/// If an option chooses the cluster, the name that it has in all commands.
+pub(crate) fn as_connection_option(long: &str) -> Option<&'static str> {
+    let options = CONNECTION.into_iter().chain([CONTEXT, VIA, MAP, PROPERTY]);
 
-    options.any(|option| option.name == long)
+    match long {
+        "producer.config" | "consumer.config" => Some(COMMAND_CONFIG.name),
+        "producer-property" | "consumer-property" => Some(PROPERTY.name),
+        _ => options.map(|option| option.name).find(|name| *name == long),
+    }
 }
 
 /// A tool's options, and the common ones that it does not replace.

@@ -6,7 +6,7 @@ use super::arrange::{self, Line, Notes};
 use super::hints::{self, guesses};
 use super::mistake::Mistake;
 use super::registry::Target;
-use super::tokens::{self, Token};
+use super::tokens::{self, Given, Token};
 use super::tree::{JSON, LOG_REQUESTS};
 use super::{checks, help, overview, parser, script, search};
 use crate::args::kind::OptionKind;
@@ -219,9 +219,11 @@ pub(super) fn print_readings(ui: &mut Ui, notes: &Notes) -> CliResult {
 
 /// Obeys the global options that no command reads itself, and takes them out of the line.
 pub fn take_options_of_frame(ui: &mut Ui, line: &mut Line) -> CliResult {
-    let chooses_cluster = |token: &&Token| token.long().is_some_and(opts::chooses_cluster);
-    let connection: Vec<_> = line.tokens.iter().filter(chooses_cluster).cloned().collect();
-    ui.connection_options = tokens::join(&connection);
+    let for_any_command = |option: &Given| {
+        let long = opts::as_connection_option(option.long.as_deref()?)?;
+        Some(Token::option(long, option.value.clone()))
+    };
+    ui.connection_options = tokens::join(&Vec::from_iter(line.options().filter_map(for_any_command)));
 
     line.replace_options(|line, option| {
         match (option.long.as_deref(), &option.value) {
