@@ -144,7 +144,8 @@ impl Session {
     }
 
     /// Makes the command a dry run that prints its own rows, and chooses what its last line says.
-    pub fn summarize_dry_run(&self, summary: String) {
+    pub fn summarize_dry_run(&self, ui: &Ui, summary: String) {
+        ui.is_dry_run.set(true);
         let mut dry_run = self.state.dry_run.lock();
 
         if !matches!(*dry_run, Some(DryRun::OfGate(_))) {

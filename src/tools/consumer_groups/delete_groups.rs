@@ -31,7 +31,7 @@ pub static DELETED: Shape = Shape {
 pub type Deleted = Items<String, ()>;
 
 #[boxed(?Send)]
-pub(crate) async fn run(ui: &mut Ui, session: &Session, service: &Service, mut request: DeleteGroups) -> CliResult {
+pub(crate) async fn run(ui: &mut Ui, service: &Service, mut request: DeleteGroups) -> CliResult {
     let Service { admin, session, kind } = service;
     request.kind = *kind;
     request.is_dry_run |= session.is_dry_run();

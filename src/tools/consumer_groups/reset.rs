@@ -152,7 +152,7 @@ impl Resetter {
     pub async fn run(mut self, ui: &mut Ui, session: &Session) -> CliResult {
         if !self.request.reset.executes && ui.dialect().has_safeguards() {
             let summary = "nothing was changed; add --execute to commit these offsets";
-            self.service.session.summarize_dry_run(summary.to_owned());
+            self.service.session.summarize_dry_run(ui, summary.to_owned());
         }
 
         let mut fault = self.fault.take();
@@ -232,7 +232,7 @@ impl Resetter {
                     ui.advise(cause);
                     if !self.request.reset.executes {
                         let summary = "the cluster would refuse this";
-                        self.service.session.summarize_dry_run(summary.to_owned());
+                        self.service.session.summarize_dry_run(ui, summary.to_owned());
                     }
                 }
                 _ => {}

@@ -189,7 +189,7 @@ fn conclude(ui: &mut Ui, session: &Session, args: &Args, proposal: &Proposal) ->
             "the cluster does not match the files, or could not be compared completely",
         )),
         (false, _) => {
-            session.summarize_dry_run(format!("{changes} not made"));
+            session.summarize_dry_run(ui, format!("{changes} not made"));
             Ok(())
         }
         (true, _) => {

@@ -53,7 +53,7 @@ async fn act(ui: &mut Ui, session: &Session, service: &Service, options: &Parsed
         }
         Action::Delete => {
             let request = requests::delete(ui, session, options, service.kind)?;
-            delete_groups::run(ui, session, service, request).await
+            delete_groups::run(ui, service, request).await
         }
         Action::DeleteOffsets => {
             let request = requests::delete_offsets(ui, options, service.kind)?;
@@ -69,10 +69,7 @@ async fn act(ui: &mut Ui, session: &Session, service: &Service, options: &Parsed
             }
 
             let request = requests::reset(ui, options, service.kind)?;
-            Resetter::new(ui, service.clone(), request)
-                .await?
-                .run(ui, session)
-                .await
+            Resetter::new(ui, service.clone(), request).await?.run(ui).await
         }
     }
 }

@@ -58,6 +58,6 @@ impl<S: Scope> Verb for Args<S> {
             .select(ui, session, &admin, &mut request.groups, &narrowing)
             .await?;
 
-        delete_groups::run(ui, session, &service, request).await
+        delete_groups::run(ui, &service, request).await
     }
 }

@@ -64,7 +64,7 @@ impl Verb for AnyKindArgs {
         resetter.service.kind = kind;
         resetter.request.reset.kind = kind;
 
-        resetter.run(ui, session).await?;
+        resetter.run(ui).await?;
         if is_partial {
             return Err(CliError::failed(format!(
                 "only the {} groups are included; save each type by itself, as with --of-type classic,consumer",
@@ -121,9 +121,6 @@ impl Verb for ConsumerArgs {
         let groups = &mut command.request.reset.groups;
         narrow(ui, &service.admin, groups, &command.narrowing, Some(service.kind)).await?;
 
-        Resetter::new(ui, service, command.request)
-            .await?
-            .run(ui, session)
-            .await
+        Resetter::new(ui, service, command.request).await?.run(ui).await
     }
 }
