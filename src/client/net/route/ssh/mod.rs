@@ -126,6 +126,8 @@ impl Ssh {
         let local_command = format!("LocalCommand=echo {READY}");
         let mut options = user_config.default_options();
         options.push(&local_command);
+        // Otherwise ssh sends an empty password, which counts as a failed login.
+        options.extend((!can_ask_for_password()).then_some("PasswordAuthentication=no"));
 
         let mut command = self.command(&["-vv", "-N", "-T", "-D", &local_address.to_string()], &options);
         tie::ignore_interrupts(&mut command);
@@ -170,6 +172,13 @@ impl Ssh {
         command.args(["--", &self.host]);
         command
     }
+}
+
+/// ssh asks on the controlling terminal, or through an askpass program.
+fn can_ask_for_password() -> bool {
+    let may_have_askpass = ["SSH_ASKPASS", "DISPLAY", "WAYLAND_DISPLAY"].map(std::env::var_os);
+
+    may_have_askpass.iter().any(Option::is_some) || std::fs::File::open("/dev/tty").is_ok()
 }
 
 /// Whether `$SHELL`, with which ssh runs `LocalCommand` and `ProxyCommand`, cannot run `echo`. A service account has a
