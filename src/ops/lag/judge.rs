@@ -218,8 +218,8 @@ impl Judge {
         !self.has_members && has_grown && (is_overdue || !self.assigns_own_partitions)
     }
 
-    /// Applies Burrow's rules, with two corrections. A stall or a warning that rests on a single commit is ignored, and
-    /// a group that the rules accept still gets a warning if it stays behind.
+    /// Applies Burrow's rules, with corrections. A stall or a warning that rests on a single commit is ignored, and so
+    /// is a warning of a consumer that keeps up. A group that the rules accept still gets a warning if it stays behind.
     ///
     /// `skipped` counts the offsets after the committed one that hold no readable record, such as transaction markers.
     fn verdict_by_commits(&self, row: &PartitionLag, evidence: &Evidence<'_>, skipped: i64, lag: i64) -> Verdict {
@@ -238,6 +238,7 @@ impl Judge {
         match self.rules.judge(&commits, least_end, lag, now_ms) {
             Verdict::Stall if commits.len() < 2 => Verdict::Ok,
             Verdict::Warn if commits.iter().filter(|commit| commit.lag.is_some()).count() < 2 => Verdict::Ok,
+            Verdict::Warn if trend::keeps_up(&commits) => Verdict::Ok,
             Verdict::Ok
                 if has_enough_evidence
                     && trend::stays_behind(&commits, self.rules.allowed_lag, evidence.was_warned) =>

@@ -38,9 +38,34 @@ pub(super) fn stays_behind(commits: &[Commit], allowed_lag: i64, was_warned: boo
     is_far_behind && !is_falling
 }
 
+/// Whether the last commit has left only the few records that were on their way: less than a tenth of what the consumer
+/// had read since the commit before. Burrow's rules warn of such a lag if it happens not to fall.
+pub(super) fn keeps_up(commits: &[Commit]) -> bool {
+    let [.., previous, last] = commits else {
+        return false;
+    };
+
+    last.lag.is_some_and(|lag| lag * 10 < last.offset - previous.offset)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn records_on_their_way_are_no_backlog() {
+        let with_lag = |lag: i64| {
+            [0, 1500].map(|offset| Commit {
+                offset,
+                time_ms: offset,
+                lag: Some(lag),
+            })
+        };
+
+        assert!(keeps_up(&with_lag(4)));
+        assert!(!keeps_up(&with_lag(150)));
+        assert!(!keeps_up(&with_lag(4)[1..]));
+    }
 
     /// Each commit is 10 records after the one before.
     fn commits(lags: &[i64]) -> Vec<Commit> {
