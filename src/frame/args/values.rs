@@ -102,6 +102,13 @@ pub fn time_ago_ms(age: Duration) -> i64 {
     Utc::now().timestamp_millis().saturating_sub(age_ms).max(0)
 }
 
+/// In Kafka's `--command-property`, a key without `=` has an empty value.
+pub fn property(pair: &str) -> Result<String, std::convert::Infallible> {
+    let separator = if pair.contains('=') { "" } else { "=" };
+
+    Ok(format!("{pair}{separator}"))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

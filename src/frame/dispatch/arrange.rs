@@ -166,7 +166,8 @@ impl Line {
     /// The option that means the same as the command's words: `topic` if they are called `TOPIC`.
     pub(super) fn subject(&self) -> Option<String> {
         let levels = self.levels();
-        let words = levels.iter().flat_map(|level| level.get_positionals()).next()?;
+        let positionals = levels.iter().flat_map(|level| level.get_positionals());
+        let words = positionals.min_by_key(|words| words.get_index())?;
         let long = words.get_value_names()?.first()?.to_lowercase();
 
         tokens::find(&levels, &format!("--{long}"))

@@ -104,7 +104,11 @@ fn require_verb(line: &mut Line) -> Result<(), Mistake> {
                 .get_subcommands()
                 .map(|verb| verb.get_name().to_owned())
                 .collect();
-            return Err(match word {
+            let starts_action = |typed: &String| actions.iter().any(|long| format!("--{long}").starts_with(typed));
+            let unknown = line.options().filter(|option| option.long.is_none());
+            let abbreviated = unknown.map(|option| option.spelling.clone()).find(starts_action);
+
+            return Err(match abbreviated.or(word) {
                 Some(word) => Mistake::UnknownVerb { word, verbs },
                 None => Mistake::NoVerb(verbs),
             });
@@ -204,6 +208,10 @@ fn check_stray_words(line: &mut Line) -> Result<(), Mistake> {
     for token in std::mem::take(&mut line.tokens) {
         let is_after_topic = matches!(line.tokens.last().and_then(Token::long), Some("topic" | "input-topic"));
 
+        if let (Token::Word(word), Some(last), true) = (&token, line.tokens.last(), is_stray) {
+            refuse_value_for_other_verb(line, last, word)?;
+        }
+
         match &token {
             // No topic has an equals sign in its name, so this word is a config.
             Token::Word(word) if subject == "topic" && word.contains('=') => {}
@@ -230,6 +238,27 @@ fn check_stray_words(line: &mut Line) -> Result<(), Mistake> {
         line.tokens.push(token);
     }
     Ok(())
+}
+
+/// `describe --state` is a flag, and `list --state` takes a value.
+fn refuse_value_for_other_verb(line: &Line, last: &Token, word: &str) -> Result<(), Mistake> {
+    let (Some(verb), Some(flag)) = (&line.verb, last.as_option().filter(|option| option.value.is_none())) else {
+        return Ok(());
+    };
+
+    let takes_value =
+        |other: &&clap::Command| tokens::find(&[other], &flag.spelling).is_some_and(tokens::may_omit_value);
+    let owners = line.node.get_subcommands().filter(takes_value);
+    let belongs_to: Vec<_> = owners.map(|other| other.get_name().to_owned()).collect();
+
+    if belongs_to.is_empty() {
+        return Ok(());
+    }
+    Err(Mistake::OptionOfOtherVerb {
+        option: format!("{} {word}", flag.spelling),
+        verb: verb.name.clone(),
+        belongs_to,
+    })
 }
 
 fn check_kind(line: &mut Line, option: &Given) -> Replacement {

@@ -9,6 +9,7 @@ use super::{aliases, completions, overview, script_node, tokens};
 use crate::args::kind::{LastWins, OptionKind};
 use crate::args::opts::{self, ACCEPT, BOOTSTRAP_SERVER, COMMAND_CONFIG, COMMON, HELP, Opt, PROPERTY, VERSION, YES};
 use crate::args::tool::{Grammar, Tool};
+use crate::args::values;
 use crate::cluster::ServerArgs;
 use crate::ui::OutputArgs;
 use crate::{definition, parts};
@@ -62,7 +63,8 @@ pub(super) fn node(name: &'static str) -> Command {
     }
     if let Some(noun) = registry::noun(name) {
         let verbs = noun.verbs.iter().map(|verb| aliases::add_to_options(of_command(verb)));
-        node = add_version(aliases::add_to_options(node), registry::script(name));
+        let script = registry::script(name);
+        node = reserve_verbose(add_version(aliases::add_to_options(node), script), script);
         node = node.visible_aliases(noun.aliases.iter().copied()).subcommands(verbs);
     } else {
         node = aliases::add_to_options(node);
@@ -70,7 +72,7 @@ pub(super) fn node(name: &'static str) -> Command {
     aliases::add_to_verbs(node.disable_help_subcommand(true))
 }
 
-/// Like [`node`], with Kafka's spelling of the verbs: `--create`.
+/// Like `node`, with Kafka's spelling of the verbs: `--create`.
 pub fn for_parsing(name: &'static str) -> Command {
     let node = match registry::target(name, None) {
         Target::Script(tool) if !tool.verbs.is_empty() => {
@@ -118,11 +120,13 @@ pub fn of_command(command: &'static definition::Command) -> Command {
     if let Some(tool) = script {
         node = node.mut_args(|arg| as_in_script(arg, tool));
     }
-    node = add_globals(add_version(node, script));
+    reserve_verbose(add_globals(add_version(node, script)), script)
+}
 
-    // Where Kafka's script has `--verbose`, another action must not take it for `-v`.
+/// Where Kafka's script has `--verbose`, another action must not take it for `-v`.
+fn reserve_verbose(node: Command, script: Option<&Tool>) -> Command {
     if script.is_some_and(|tool| tool.opts.iter().any(|option| option.name == "verbose")) {
-        node = node.mut_arg(LOG_REQUESTS.name, |arg| arg.alias(None));
+        return node.mut_arg(LOG_REQUESTS.name, |arg| arg.alias(None));
     }
     node
 }
@@ -147,16 +151,9 @@ fn as_in_script(arg: Arg, tool: &Tool) -> Arg {
         Grammar::Own if matches!(arg.get_action(), ArgAction::Set) && arg.get_long() != Some(opts::CONTEXT.name) => {
             arg.add(LastWins)
         }
-        Grammar::JoptSimple if is_property => arg.value_parser(with_empty_value),
+        Grammar::JoptSimple if is_property => arg.value_parser(values::property),
         _ => arg,
     }
-}
-
-/// In Kafka's `--command-property`, a key without `=` has an empty value.
-fn with_empty_value(pair: &str) -> Result<String, std::convert::Infallible> {
-    let separator = if pair.contains('=') { "" } else { "=" };
-
-    Ok(format!("{pair}{separator}"))
 }
 
 /// `--version` prints Kafka's version, as in the script.
@@ -243,12 +240,16 @@ fn add_options_of_actions(mut noun: Command) -> Command {
     let verbs = registry::noun(noun.get_name()).map_or(&[][..], |noun| noun.verbs);
     let mut options = Vec::new();
 
-    for verb in verbs.iter().filter(|verb| verb.has_long_flag) {
-        let action = script_node::argument(&Opt::flag(verb.last_word()).help(verb.summary()));
-        options.insert(0, action.display_order(0));
+    for verb in verbs {
+        if verb.has_long_flag {
+            let action = script_node::argument(&Opt::flag(verb.last_word()).help(verb.summary()));
+            options.insert(0, action.display_order(0));
+        }
 
         let declared = noun.find_subcommand(verb.last_word()).into_iter();
-        options.extend(declared.flat_map(Command::get_arguments).filter_map(without_rules));
+        let declared = declared.flat_map(Command::get_arguments);
+        let may_come_first = declared.filter(|option| verb.has_long_flag || is_global(option));
+        options.extend(may_come_first.filter_map(without_rules));
     }
     options.sort_by_key(|option| (option.is_hide_set(), option.get_long().map(str::to_owned)));
 

@@ -44,6 +44,7 @@ pub(crate) static COMMAND: Command = Command {
     arg.help("read_committed, or read_uncommitted to see open and aborted transactions too.")
 }))]
 #[command(mut_arg("formatter_property", |arg| arg.alias("property")))]
+#[command(mut_arg("command_property", |arg| arg.value_parser(kt_frame::args::values::property)))]
 struct Args {
     #[command(flatten)]
     consuming: ConsumingArgs,

@@ -33,6 +33,7 @@ const LINGER_MS: i64 = 20;
 
 #[derive(Debug, clap::Args)]
 #[command(mut_arg("reader_property", |arg| arg.alias("property")))]
+#[command(mut_arg("command_property", |arg| arg.value_parser(kt_frame::args::values::property)))]
 struct Args {
     #[command(flatten)]
     producing: ProducingArgs,

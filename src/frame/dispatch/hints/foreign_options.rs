@@ -13,11 +13,12 @@ pub(super) fn correct(line: &Line, token: &Token) -> Replacement {
     let Token::Option(option) = token else { return None };
 
     let for_command = match line.name {
+        "acls" => for_acls(option),
         "consume" => for_consume(line, option),
         "delete-records" => for_delete_records(option),
         "get-offsets" => for_get_offsets(option),
         "produce" => for_produce(line, option),
-        "topics" => for_topics(option),
+        "topics" => for_topics(line, option),
         "users" if is_password(&option.spelling) => REMOVED,
         _ if tokens::find(&line.levels(), "--to-earliest").is_some() => {
             for_reset(option).or_else(|| for_group_scope(line, option))
@@ -137,11 +138,21 @@ fn for_keys(line: &Line, option: &Given) -> Replacement {
     }
 }
 
-fn for_topics(option: &Given) -> Replacement {
+/// `--user-principal` is the nearest name, but it means a resource, and so everybody's ACLs.
+fn for_acls(option: &Given) -> Replacement {
+    match parts(option) {
+        ("--user", Some(user)) if option.long.is_none() => {
+            with_value("principal", &format!("User:{}", user.trim_start_matches("User:")))
+        }
+        _ => None,
+    }
+}
+
+fn for_topics(line: &Line, option: &Given) -> Replacement {
     match parts(option) {
         ("-p" | "-a" | "-c", None) => REMOVED,
         // rpk takes the number of partitions to add.
-        ("-n" | "--num", _) => with_value("partitions", "NEW_TOTAL"),
+        ("-n" | "--num", _) if line.target().name() == "topics alter" => with_value("partitions", "NEW_TOTAL"),
         _ => None,
     }
 }

@@ -184,10 +184,6 @@ pub(crate) async fn remove(
 }
 
 async fn plan_removal(ui: &mut Ui, admin: &Admin, request: &RemoveRules) -> CliResult<Vec<Removal>> {
-    if ui.dialect().has_safeguards() {
-        principals::refuse_user_as_resource(ui, admin, &request.rules).await?;
-    }
-
     attend(ui, admin, async |front| request.plan(admin, front).await).await
 }
 
