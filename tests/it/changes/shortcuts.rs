@@ -54,7 +54,7 @@ fn all_acls_of_a_principal_are_listed_and_removed() {
 
     user.fail(
         "kt acls remove --user alice --topic t --yes",
-        "replace it with --principal User:alice",
+        "kt acls remove --principal User:alice --topic t --yes",
     );
     user.fail("kt acls remove --principal User:bob", "no terminal");
     user.fail(

@@ -216,9 +216,9 @@ fn parallel_and_killed_commands_are_noted_and_a_journal_is_not_needed() {
 }
 
 #[test]
-fn log_is_still_short_for_log_dirs() {
+fn log_with_an_action_of_log_dirs_points_there() {
     let (user, _broker) = User::with_broker("--topic orders");
-    for line in ["kt log --describe", "kt lo describe"] {
-        assert!(user.succeed(line).contains("orders-0"), "{line}");
+    for line in ["kt log --describe", "kt log describe"] {
+        user.fail(line, "Did you mean: kt log-dirs");
     }
 }

@@ -124,7 +124,7 @@ pub const ROWS: &[Row] = &[
     },
     Row {
         name: "tail",
-        files: &["extras/console/views/records/stream.rs"],
+        files: &["extras/console/views/records/tail.rs"],
         command: CONSOLE,
         output: Output::Tail,
         is_extra: true,

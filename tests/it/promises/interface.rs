@@ -13,9 +13,16 @@ type Interface = BTreeMap<String, BTreeSet<String>>;
 
 /// What has gone on purpose. The changelog has the upgrade step for each.
 const REMOVED: &[&str] = &[
+    // These and the options of dump-log are still taken. They have no effect, so no page shows them.
+    "kt context add -v",
+    "kt context edit -v",
     "kt dead-letters --overwrite-newer",
     "kt dead-letters list --overwrite-newer",
     "kt dead-letters resend --overwrite-newer",
+    "kt dump-log --wait",
+    "kt dump-log --yes",
+    "kt dump-log -y",
+    "kt reassign-partitions cancel --of-topic",
     "package kt broker",
     "package kt client",
 ];

@@ -16,6 +16,8 @@ struct State {
     shell: &'static str,
     /// Returns what must stay alive while the state lasts.
     stage: fn(&User) -> Option<Box<dyn Any>>,
+    /// The ids of the findings. They are risks, which do not fail the command.
+    risks: &'static str,
 }
 
 const PLAIN: State = State {
@@ -23,6 +25,7 @@ const PLAIN: State = State {
     broker: "--topic t",
     shell: "seq 9 | kt produce t",
     stage: |_| None,
+    risks: "",
 };
 
 const STATES: [State; 8] = [
@@ -49,6 +52,7 @@ const STATES: [State; 8] = [
     State {
         name: "an abandoned group",
         shell: "seq 9 | kt produce t && kt consume t --group debug --from-beginning --max-messages 1",
+        risks: "idle-group\n",
         ..PLAIN
     },
     State {
@@ -106,7 +110,7 @@ fn no_ordinary_state_is_an_alarm() {
         user.succeed(state.shell);
         let _actors = (state.stage)(&user);
 
-        let done = user.run("kt status --jq '.findings[].evidence'");
-        assert_eq!((done.exit, done.out()), (0, String::new()), "{}", state.name);
+        let done = user.run("kt status --jq '.findings[].id'");
+        assert_eq!((done.exit, done.out().as_str()), (0, state.risks), "{}", state.name);
     });
 }

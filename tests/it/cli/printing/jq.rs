@@ -26,7 +26,7 @@ fn every_kind_of_output_passes_through_the_expression() {
             "0\n1\n",
         ),
         ("transactions list --jq length", "0\n"),
-        ("transactions list --j length", "0\n"),
+        ("transactions list --jq length", "0\n"),
         ("get-offsets --topic orders --jq .[0].offset", "2\n"),
         ("status --jq .problems", "[]\n"),
         ("ready --jq .[0].brokers", "1\n"),

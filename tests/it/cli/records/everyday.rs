@@ -104,16 +104,15 @@ fn a_refusal_names_what_was_typed() {
 }
 
 #[test]
-fn an_action_of_consumer_groups_runs_that_tool() {
+fn an_action_of_consumer_groups_points_to_that_tool() {
     let (user, _broker) = User::with_broker("--topic list:1");
-    user.succeed("echo a | kt produce list && kt consume list -g billing -n1");
-    let done = user.run("kt consume --list");
-    assert_eq!((done.exit, done.out().as_str()), (0, "billing\n"));
-    assert!(done.err().contains("kt consumer-groups"), "{}", done.err());
-    assert!(
-        user.succeed("kt consume --describe --group billing")
-            .contains("CURRENT-OFFSET")
-    );
+    user.succeed("echo a | kt produce list");
+
+    user.fail("kt consume --list", "Did you mean: kt consumer-groups --list");
+    user.fail("kt groups --describe -g g", "kt consumer-groups --describe -g g");
+    user.fail("kt groups describe g --state Stable", "it is for 'list'");
+    user.fail("kt consumer-groups --describe -g g --state Stable", "it is for 'list'");
+    user.fail("kt consumer-groups --del -g g", "there is no action '--del'");
     assert_eq!(user.succeed("kt consume list"), "a\n");
 }
 

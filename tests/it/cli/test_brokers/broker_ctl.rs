@@ -120,7 +120,10 @@ fn malformed_commands_are_explained_without_a_broker() {
     let done = run_kt(&["broker-ctl", "slow", "1", "2"], b"");
     assert_eq!(
         (done.exit, done.err().trim()),
-        (1, "a time is missing; expected slow FROM TO TIME")
+        (
+            1,
+            "a time is missing; expected slow FROM TO TIME\nTry 'kt broker-ctl --help'."
+        )
     );
 }
 
