@@ -8,6 +8,7 @@ use super::{Registry, record};
 use crate::support::broker::Broker;
 use crate::support::free_ports;
 use crate::support::process::run_kt;
+use crate::support::user::User;
 
 /// A request must not wait longer than this for a broker that is down.
 const CHANGE_LIMIT: Duration = Duration::from_secs(18);
@@ -82,4 +83,30 @@ fn a_registry_survives_its_broker() {
     assert_eq!(registered, Some(2));
     let (_, all): (_, Value) = registry.get("/subjects");
     assert_eq!(all, json!(["a", "b"]));
+}
+
+#[test]
+fn a_registry_never_forwards_to_one_of_another_cluster() {
+    let (source, target) = (Broker::start(), Broker::start());
+    let original = Registry::start(source.bootstrap(), 0);
+    assert_eq!(original.register("a", &record("A", &[])), Ok(1));
+
+    let (user, _broker) = User::with_broker("");
+    user.succeed(&format!(
+        "kt backup create b -b {} && kt backup restore b -b {}",
+        source.bootstrap(),
+        target.bootstrap()
+    ));
+
+    let port = free_ports(1)[0];
+    let restored = Registry::start(target.bootstrap(), port);
+    assert_eq!(restored.register("b", &record("B", &[])), Ok(2));
+    assert_eq!(original.get("/subjects"), (200, json!(["a"])));
+
+    // A registry of the source takes the address of the target's writer.
+    drop(restored);
+    let _stranger = Registry::start(source.bootstrap(), port);
+    let successor = Registry::start(target.bootstrap(), 0);
+    assert_eq!(successor.register("c", &record("C", &[])), Ok(3));
+    assert_eq!(original.get("/subjects"), (200, json!(["a"])));
 }

@@ -19,6 +19,9 @@ pub const FORWARDED: &str = "x-forward";
 /// value is the end of the topic: whoever forwarded the request must have read that far before its client asks again.
 pub const TOPIC_END: &str = "x-topic-end";
 
+/// Names the topic that a forwarded request is meant for, since a registry of another cluster may have the address by now.
+pub const LOG_ID: &str = "x-log-id";
+
 /// Longer than a change may take at the other registry.
 const LIMIT: Duration = Duration::from_secs(10);
 
@@ -40,12 +43,19 @@ impl Forwarder {
     ///
     /// # Errors
     /// The connection was lost, so it is unknown whether the change was made.
-    pub async fn send(&self, url: &str, request: Parts, body: Bytes) -> Result<Option<(Answer, i64)>, Refusal> {
+    pub async fn send(
+        &self,
+        url: &str,
+        log_id: &str,
+        request: Parts,
+        body: Bytes,
+    ) -> Result<Option<(Answer, i64)>, Refusal> {
         let path = request.uri.path_and_query().map_or("/", |path| path.as_str());
         let mut forwarded = ureq::http::Request::builder()
             .method(&request.method)
             .uri(format!("{url}{path}"))
-            .header(FORWARDED, "true");
+            .header(FORWARDED, "true")
+            .header(LOG_ID, log_id);
         for name in [header::CONTENT_TYPE, header::ACCEPT, header::AUTHORIZATION] {
             if let Some(value) = request.headers.get(&name) {
                 forwarded = forwarded.header(name, value);

@@ -81,7 +81,11 @@ impl Server {
             && !is_final(&reply)
             && let Some(writer) = self.store.other_writer()
         {
-            match self.forwarder.send(&writer.url, parts, body).await {
+            match self
+                .forwarder
+                .send(&writer.url, &self.store.log_id(), parts, body)
+                .await
+            {
                 Ok(Some((answer, end))) => {
                     self.store.wait_until_read(end).await;
                     return Ok(answer);
@@ -140,7 +144,16 @@ impl Answer {
 }
 
 async fn respond(State(server): State<Arc<Server>>, request: Request) -> Response {
-    let wishes = Wishes::of(request.headers());
+    let mut wishes = Wishes::of(request.headers());
+
+    // Without the end of the topic in this answer, the sender concludes that its writer is gone, and takes over.
+    let log_id = request.headers().get(forward::LOG_ID);
+    if log_id.is_some_and(|id| id.as_bytes() != server.store.log_id().as_bytes()) {
+        wishes.is_forwarded = false;
+        let refusal = Refusal::new(50003, "The request was forwarded by a registry of another topic");
+        return wishes.response(&server.store, Err(refusal));
+    }
+
     let answered = server.answer(request, wishes.accepted.is_some()).await;
     wishes.response(&server.store, answered)
 }

@@ -5,6 +5,8 @@
 //! record, so that it has seen everything that others wrote, and plans its changes against that. Nobody has to notice
 //! that a writer is dead, and one that only seems dead can do no harm. The record's header tells the others where to send
 //! their changes.
+//!
+//! A copy of the topic has these records, too. So the header names the topic that it was written to, and counts only there.
 
 use std::time::{Duration, Instant};
 
@@ -60,7 +62,7 @@ impl Error {
 /// The registry that writes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Writer {
-    /// Different each time that a registry takes over.
+    /// `UUID@LOG_ID`. The UUID is different each time that a registry takes over.
     id: String,
     /// Where it accepts requests.
     pub url: String,
@@ -71,11 +73,16 @@ impl Writer {
         key == NOOP_KEY
     }
 
-    /// Returns who took over. `None` if it was not `kt`.
-    pub(super) fn from_claim(record: &Record<'_>) -> Option<Self> {
+    /// Returns who took over. `None` if it was not `kt`, or if the record may have been copied from another topic.
+    pub(super) fn from_claim(record: &Record<'_>, log_id: &str) -> Option<Self> {
         let mut headers = record.headers;
         let value = headers.find(|header| header.key == HEADER.as_bytes())?.value?;
         let (id, url) = std::str::from_utf8(value).ok()?.split_once(' ')?;
+
+        let (_, claimed_log_id) = id.split_once('@')?;
+        if claimed_log_id != log_id {
+            return None;
+        }
         Some(Self {
             id: id.to_owned(),
             url: url.to_owned(),
@@ -103,7 +110,7 @@ impl Claim {
     pub async fn take(shared: &Shared, admin: &Admin, url: &str) -> Result<Self, Error> {
         let (mut producer, timeout) = (start(admin, next_epoch(admin).await?).await?, admin.timeout());
         let writer = Writer {
-            id: uuid::Uuid::new_v4().to_string(),
+            id: format!("{}@{}", uuid::Uuid::new_v4(), shared.loaded.read().log_id),
             url: url.to_owned(),
         };
         let end = write(&mut producer, noop(Some(&writer))).await? + 1;

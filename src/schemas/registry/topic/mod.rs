@@ -45,6 +45,8 @@ fn partition() -> TopicPartition {
 #[derive(Debug, Default)]
 struct Loaded {
     state: State,
+    /// Tells this topic from its copies: the cluster id and the topic id.
+    log_id: String,
     /// The offset of the next record.
     end: i64,
     /// The registry that took over last.
@@ -137,6 +139,11 @@ impl Store {
     /// The offset up to which the state includes the topic.
     pub fn end(&self) -> i64 {
         self.shared.loaded.read().end
+    }
+
+    /// The same for all registries that share a topic, and different for those that use a copy of it.
+    pub fn log_id(&self) -> String {
+        self.shared.loaded.read().log_id.clone()
     }
 
     /// Follows [`Self::end`].

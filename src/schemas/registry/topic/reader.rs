@@ -9,6 +9,7 @@ use kt_client::fetch::FetchSettings;
 use kt_client::{ApiError, ConnectConfig};
 
 use super::claim::Writer;
+use super::setup::first;
 use super::{Loaded, Shared, TOPIC, partition};
 use crate::registry::state::{Record, State};
 
@@ -41,6 +42,7 @@ async fn read(shared: &Shared, connect: &ConnectConfig, admin: &Admin) -> Result
     let mut consumer = Consumer::assigned(settings, start, Scope::Assigned, &[])?;
     let mut fresh = Loaded {
         state: State::new(shared.initial_level, shared.cache.clone()),
+        log_id: log_id(admin).await?,
         ..Loaded::default()
     };
     let end = end_offset(admin).await?;
@@ -83,6 +85,15 @@ async fn next(consumer: &mut Consumer) -> Result<Option<Chunk>, ApiError> {
     }
 }
 
+async fn log_id(admin: &Admin) -> Result<String, ApiError> {
+    let cluster_id = admin.cluster().await?.cluster_id.clone().unwrap_or_default();
+    let topic = first(admin.describe_topics(&[TOPIC.to_owned()], false).await)?;
+
+    // A cluster id may be any text, but this becomes one word of a header.
+    let cluster_id = cluster_id.replace(|c: char| !c.is_ascii_graphic(), "_");
+    Ok(format!("{cluster_id}/{}", topic.topic_id))
+}
+
 async fn end_offset(admin: &Admin) -> Result<i64, ApiError> {
     let asked = [(partition(), OffsetSpec::Latest)];
     let found = admin.list_offsets(&asked, IsolationLevel::ReadUncommitted).await;
@@ -97,7 +108,7 @@ impl Loaded {
             if let Some(change) = Record::decode(key, record.value) {
                 self.state.apply(change, record.timestamp);
             } else if Writer::is_claim(key) {
-                self.writer = Writer::from_claim(record);
+                self.writer = Writer::from_claim(record, &self.log_id);
             }
             ControlFlow::Continue(())
         })?;

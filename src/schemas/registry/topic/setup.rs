@@ -87,7 +87,7 @@ pub(super) async fn ensure_topic(admin: &Admin) -> Result<(), StartError> {
 }
 
 /// The result for the only key of a batch call.
-fn first<K, V>(items: kt_client::admin::Items<K, V>) -> Result<V, ApiError> {
+pub(super) fn first<K, V>(items: kt_client::admin::Items<K, V>) -> Result<V, ApiError> {
     let missing = || ApiError::kafka(format!("The cluster's response has no result for {TOPIC}"));
     items.into_iter().next().ok_or_else(missing)?.1
 }
