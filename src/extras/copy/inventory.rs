@@ -118,6 +118,9 @@ pub(crate) enum Access {
     Open,
     /// An authorizer keeps some users out, or the user cannot see that it does not.
     Restricted,
+    /// No ACL covers the topic, and the brokers are not known to allow everybody then. The number is a checksum of the
+    /// cluster's id and addresses, because another such topic of the same brokers is no more open.
+    BrokersDefault(u32),
 }
 
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]

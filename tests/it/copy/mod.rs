@@ -1,5 +1,6 @@
 //! `kt copy` between clusters.
 
+mod access;
 mod accounts;
 mod applications;
 mod backup;
@@ -81,6 +82,11 @@ impl User {
     /// The values of a topic, in one line.
     fn values(&self, topic: &str) -> String {
         self.succeed(&format!("kt consume {topic} | xargs")).trim().to_owned()
+    }
+
+    /// Lets a copy see that the user is no super user, and so that topics without ACLs are open to everybody.
+    fn add_foreign_acl(&self) {
+        self.succeed("kt acls add --topic foreign --allow-principal User:other --operation Read");
     }
 
     fn commit(&self, offset: i64) {
@@ -363,6 +369,7 @@ fn ranges_filters_and_masks_choose_what_arrives() {
 fn a_target_that_cannot_take_the_records_gets_none() {
     let open = "--override super.users= --override allow.everyone.if.no.acl.found=true";
     let sides = Sides::new(&format!("{} {open}", source()), &format!("{KEEPING} {open}"));
+    sides.from.add_foreign_acl();
     sides.from.fill(0..300, "");
     sides.from.succeed("head -c 5000 /dev/zero | tr '\\0' x | kt produce t");
     sides.to.succeed(

@@ -44,6 +44,7 @@ fn each_difference_is_named_and_nothing_is_changed() {
 fn the_rules_of_the_copy_apply_and_what_cannot_be_read_is_no_proof() {
     let open = "--override super.users= --override allow.everyone.if.no.acl.found=true";
     let sides = Sides::new(&format!("{} {open}", source()), &format!("{KEEPING} {open}"));
+    sides.from.add_foreign_acl();
     let rules = "--filter 'value.n>10' --mask value.mail";
     sides.from.fill(0..30, "");
     let copied = sides.copy(&format!("--topic t {rules}"));

@@ -12,6 +12,7 @@ use kt_client::admin::{
 use kt_client::{ApiError, wording};
 use kt_ops::acls::changes::{all_acls, covers};
 use kt_ops::harm::{Harm, HarmId};
+use uuid::Uuid;
 
 use super::configs::broker_configs;
 use super::history::History;
@@ -65,27 +66,92 @@ impl Acls {
         entries.into_iter().collect()
     }
 
-    /// Whether the authorizer may let everybody use a topic that has no ACL.
-    async fn may_allow_by_default(&self, admin: &Admin) -> Result<bool> {
-        // Brokers list an authorizer's configs without their values, so only the absence of this one proves anything.
-        if let Some(configs) = broker_configs(admin).await? {
-            let setting = configs.iter().find(|entry| entry.name == ALLOW_EVERYONE);
-            return Ok(setting.is_some_and(|entry| entry.value.as_deref() != Some("false")));
+    /// Finds out who can use a topic that has no ACL.
+    async fn default_access(&self, admin: &Admin) -> Result<DefaultAccess> {
+        // Brokers list an authorizer's configs without their values, so only the absence of one proves anything.
+        let configs = broker_configs(admin).await?;
+        let is_unset = |name: &str| {
+            configs
+                .as_ref()
+                .is_some_and(|configs| configs.iter().all(|entry| entry.name != name))
+        };
+        if is_unset(ALLOW_EVERYONE) {
+            return Ok(DefaultAccess::Closed);
         }
 
-        // This user is no super user, so its access to a resource without ACLs shows the default.
+        // An ACL for all topics means that the default never applies.
         let names = [UNLIKELY_NAME.to_owned()];
-        let topics = admin.describe_topics(&names, false).await;
-        if is_denied(&topics) {
-            return Ok(false);
-        }
-        if matches!(self, Self::Known(_)) {
-            return Ok(self.of_topic(UNLIKELY_NAME).is_empty());
+        if !self.of_topic(UNLIKELY_NAME).is_empty() || is_denied(&admin.describe_topics(&names, false).await) {
+            return Ok(DefaultAccess::Closed);
         }
 
-        // A hidden ACL for all topics would explain that, too. Few users also have one for all transactional ids.
-        Ok(!is_denied(&admin.describe_transactions(&names).await))
+        // This user can use a topic without ACLs. A hidden ACL for all topics would explain that, too, but few users
+        // also have one for all transactional ids.
+        let Self::Known(acls) = self else {
+            if is_denied(&admin.describe_transactions(&names).await) {
+                return Ok(DefaultAccess::Closed);
+            }
+            return Ok(DefaultAccess::Open);
+        };
+
+        // A super user can use it whatever the default is.
+        if is_unset("super.users") || lacks_any_permission(admin, acls).await? {
+            return Ok(DefaultAccess::Open);
+        }
+        Ok(DefaultAccess::Unknown)
     }
+}
+
+/// Who can use a topic that no ACL covers.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum DefaultAccess {
+    Open,
+    Closed,
+    Unknown,
+}
+
+/// Whether the user is denied something on the cluster or on a topic with ACLs, and so is no super user.
+async fn lacks_any_permission(admin: &Admin, acls: &BTreeSet<AclBinding>) -> Result<bool> {
+    const MAX_PROBED_TOPICS: usize = 100;
+
+    if !is_permitted(cluster_operations(admin).await?, AclOperation::ClusterAction) {
+        return Ok(true);
+    }
+
+    let patterns = acls.iter().map(|acl| &acl.pattern);
+    let of_topics = patterns.filter(|pattern| pattern.resource_type == AclResourceType::Topic);
+    let names: BTreeSet<_> = of_topics.map(|pattern| pattern.name.clone()).collect();
+    let names: Vec<_> = names.into_iter().take(MAX_PROBED_TOPICS).collect();
+
+    let with_operations = true;
+    let topics = admin.describe_topics(&names, with_operations).await;
+    let mut described = topics.iter().filter_map(|(_, topic)| topic.as_ref().ok());
+
+    Ok(is_denied(&topics) || described.any(|topic| !is_permitted(topic.authorized_operations, AclOperation::Alter)))
+}
+
+async fn cluster_operations(admin: &Admin) -> Result<i32> {
+    let options = DescribeClusterOptions {
+        include_authorized_operations: true,
+        ..DescribeClusterOptions::default()
+    };
+
+    Ok(admin.describe_cluster(options).await?.authorized_operations)
+}
+
+/// `operations` is `i32::MIN` if the broker does not report them.
+fn is_permitted(operations: i32, operation: AclOperation) -> bool {
+    operations == i32::MIN || operations & (1 << operation as i8) != 0
+}
+
+/// See [`Access::BrokersDefault`]. The cluster id alone is not enough, because a rebuilt cluster often reuses it.
+async fn brokers_checksum(admin: &Admin) -> Result<u32> {
+    let cluster = admin.cluster().await?;
+    let addresses: BTreeSet<_> = cluster.nodes.values().map(|node| node.address().to_string()).collect();
+
+    let mut words = Vec::from_iter(cluster.cluster_id.clone());
+    words.extend(addresses);
+    Ok(crc32c::crc32c(words.join(" ").as_bytes()))
 }
 
 fn is_denied<T>(responses: &[(String, Result<T, ApiError>)]) -> bool {
@@ -113,11 +179,18 @@ pub(super) async fn read(
     }
 
     let has_no_acl = |topic: &Topic| topic.acls.as_ref().is_some_and(Vec::is_empty);
-    let allows_by_default = topics.iter().any(has_no_acl) && acls.may_allow_by_default(admin).await?;
+    let without_acl = if topics.iter().any(has_no_acl) && acls.default_access(admin).await? == DefaultAccess::Open {
+        Access::Open
+    } else {
+        Access::BrokersDefault(brokers_checksum(admin).await?)
+    };
 
     for (topic, details) in topics.iter().zip(details) {
-        let is_open = matches!(acls, Acls::NoAuthorizer(_)) || (allows_by_default && has_no_acl(topic));
-        details.access = Some(if is_open { Access::Open } else { Access::Restricted });
+        details.access = Some(match acls {
+            Acls::NoAuthorizer(_) => Access::Open,
+            Acls::Known(_) if has_no_acl(topic) => without_acl,
+            Acls::Known(_) | Acls::Hidden(_) => Access::Restricted,
+        });
     }
     Ok(())
 }
@@ -127,14 +200,17 @@ struct Protection {
     /// `None` if the ACLs are unknown.
     entries: Option<Vec<AccessControlEntry>>,
     is_restricted: bool,
+    /// Whether nothing protects the source but the default of the target's own brokers.
+    has_target_default: bool,
 }
 
 impl Protection {
-    fn new(entries: Option<Vec<AccessControlEntry>>, access: Option<Access>) -> Self {
+    fn new(entries: Option<Vec<AccessControlEntry>>, access: Option<Access>, target_default: Access) -> Self {
         let has_entries = entries.as_ref().is_some_and(|entries| !entries.is_empty());
 
         Self {
-            is_restricted: access.map_or(has_entries, |access| access == Access::Restricted),
+            is_restricted: has_entries || access.is_some_and(|access| access != Access::Open),
+            has_target_default: !has_entries && access == Some(target_default),
             entries,
         }
     }
@@ -170,9 +246,9 @@ impl TargetAccess<'_> {
             return Ok(Vec::new());
         }
 
-        let (protections, allows_by_default, may_add) = tokio::try_join!(
+        let (protections, default_access, may_add) = tokio::try_join!(
             self.protections(snapshot),
-            self.acls.may_allow_by_default(self.admin),
+            self.acls.default_access(self.admin),
             self.may_add_acls()
         )?;
         if with.all && !with.acls && !may_add && pending.iter().any(has_acls) {
@@ -196,8 +272,9 @@ impl TargetAccess<'_> {
             if protection.is_restricted && !self.history.is_resumed(index) {
                 let is_unprotected = added.is_empty() && self.acls.of_topic(name).is_empty();
                 let may_have_hidden_acls = matches!(self.acls, Acls::Hidden(_)) && self.history.exists(index);
+                let may_open = default_access != DefaultAccess::Closed && !protection.has_target_default;
 
-                if is_unprotected && allows_by_default && !may_have_hidden_acls {
+                if is_unprotected && may_open && !may_have_hidden_acls {
                     open_topics.push(index);
                 }
                 self.check_readers(name, protection, &added)?;
@@ -206,7 +283,7 @@ impl TargetAccess<'_> {
         }
 
         if !open_topics.is_empty() {
-            self.refuse_open_topics(&open_topics, &protections)?;
+            self.refuse_open_topics(&open_topics, &protections, default_access)?;
         }
         if let Acls::Known(existing) = &self.acls {
             new_acls.retain(|acl| !existing.contains(acl));
@@ -220,15 +297,7 @@ impl TargetAccess<'_> {
             return Ok(false);
         }
 
-        let options = DescribeClusterOptions {
-            include_authorized_operations: true,
-            ..DescribeClusterOptions::default()
-        };
-        let cluster = self.admin.describe_cluster(options).await?;
-
-        // The value is `i32::MIN` if the broker does not report the operations.
-        let operations = cluster.authorized_operations;
-        Ok(operations == i32::MIN || operations & (1 << AclOperation::Alter as i8) != 0)
+        Ok(is_permitted(cluster_operations(self.admin).await?, AclOperation::Alter))
     }
 
     /// Returns one for each topic.
@@ -243,24 +312,78 @@ impl TargetAccess<'_> {
             }
             Kind::Cluster(_) => {}
             Kind::Backup(backup) => {
-                for (topic, details) in topics.iter_mut().zip(&mut details) {
+                for topic in &mut topics {
                     topic.acls = backup.topic(&topic.name)?.acls;
-
-                    // In the cluster that was backed up, access may have been revoked since.
-                    let original = backup.original_name(&topic.name).unwrap_or(&topic.name);
-                    let current = self.acls.entries(original);
-                    if self.history.is_origin && !current.is_empty() {
-                        topic.acls = Some(current);
-                        details.access = Some(Access::Restricted);
+                    if let Some(original) = backup.original_name(&topic.name) {
+                        original.clone_into(&mut topic.name);
                     }
                 }
             }
         }
 
-        let pairs = topics.into_iter().zip(details);
-        Ok(pairs
-            .map(|(topic, details)| Protection::new(topic.acls, details.access))
-            .collect())
+        let target_default = Access::BrokersDefault(brokers_checksum(self.admin).await?);
+        let ids_in_target = self.ids_in_target(&topics).await;
+
+        let mut protections = Vec::new();
+        for (topic, details) in topics.into_iter().zip(details) {
+            let current = self.acls.entries(&topic.name);
+            let had_acls = topic.acls.as_ref().is_some_and(|acls| !acls.is_empty());
+
+            let (entries, access) = if !ids_in_target.contains(&topic.id) {
+                (self.without_revoked(&topic.name, topic.acls), details.access)
+            } else if !current.is_empty() {
+                // The topic itself is in the target, so its present ACLs count, whatever a backup has stored.
+                (Some(current), Some(Access::Restricted))
+            } else if had_acls || details.access == Some(Access::Open) {
+                (topic.acls, details.access)
+            } else {
+                (Some(current), Some(target_default))
+            };
+            protections.push(Protection::new(entries, access, target_default));
+        }
+        Ok(protections)
+    }
+
+    /// The ids that topics of these names have in the target, if that may be the source and shows its ACLs.
+    async fn ids_in_target(&self, topics: &[Topic]) -> BTreeSet<Uuid> {
+        if !self.history.is_origin || !matches!(self.acls, Acls::Known(_)) {
+            return BTreeSet::new();
+        }
+
+        let names: Vec<_> = topics.iter().map(|topic| topic.name.clone()).collect();
+        let described = self.admin.describe_topics(&names, false).await;
+
+        let ids = described
+            .into_iter()
+            .filter_map(|(_, topic)| Some(topic.ok()?.topic_id));
+        ids.filter(|id| !id.is_nil()).collect()
+    }
+
+    /// A target with the source's cluster id may be the source, where the topic was deleted, or a rebuilt cluster. If it
+    /// has ACLs for the topic's name, an Allow that it lacks may have been revoked. A Deny stays in either case.
+    fn without_revoked(&self, name: &str, stored: Option<Vec<AccessControlEntry>>) -> Option<Vec<AccessControlEntry>> {
+        let current = self.acls.of_topic(name);
+        if !self.history.is_origin || current.iter().all(|acl| acl.pattern.name == "*") {
+            return stored;
+        }
+
+        // If the stored ACLs are unknown, the present ones are the only evidence.
+        let Some(stored) = stored else {
+            return Some(self.acls.entries(name));
+        };
+
+        let mut entries = BTreeSet::new();
+        for acl in current {
+            if acl.pattern.name == name || stored.contains(&acl.entry) {
+                entries.insert(acl.entry.clone());
+            }
+        }
+        entries.extend(
+            stored
+                .into_iter()
+                .filter(|entry| entry.permission == AclPermission::Deny),
+        );
+        Some(entries.into_iter().collect())
     }
 
     /// A topic that is in use gets no ACLs, because they could lock out its clients. A name for which the target has
@@ -319,7 +442,12 @@ impl TargetAccess<'_> {
         Ok(())
     }
 
-    fn refuse_open_topics(&self, topics: &[usize], protections: &[Protection]) -> Result {
+    fn refuse_open_topics(
+        &self,
+        topics: &[usize],
+        protections: &[Protection],
+        default_access: DefaultAccess,
+    ) -> Result {
         let names: Vec<_> = topics.iter().map(|index| &self.options.names[*index]).collect();
 
         let has_entries = |index: &usize| protections[*index].entries.iter().flatten().next().is_some();
@@ -329,15 +457,20 @@ impl TargetAccess<'_> {
             "first add an ACL for each of them in the target, which allows at least you to create and write it"
         };
 
-        self.options.permit(Harm::new(
-            HarmId::OPEN_TOPIC,
+        let topics = wording::list("topic", &names);
+        let effect = if default_access == DefaultAccess::Open {
             format!(
-                "the target has the setting {ALLOW_EVERYONE}, and no ACL for {}, so every user may get the access \
-                 that the source restricts",
-                wording::list("topic", &names)
-            ),
-            safe_way,
-        ))
+                "the target has {ALLOW_EVERYONE}=true, and no ACL for {topics}, so every user would get access that \
+                 the source may restrict"
+            )
+        } else {
+            format!(
+                "the target has no ACL for {topics}, and its brokers hide the value of {ALLOW_EVERYONE}. Unless that \
+                 is false, every user would get access that the source may restrict"
+            )
+        };
+
+        self.options.permit(Harm::new(HarmId::OPEN_TOPIC, effect, safe_way))
     }
 }
 
