@@ -190,3 +190,20 @@ fn a_backup_learns_schemas_as_it_follows_and_forgets_none() {
     assert_eq!(shop.read("t"), [FIRST, SECOND].concat());
     user.fail(&backup.replace(from, to), "this is a different registry");
 }
+
+#[test]
+fn long_values_that_look_like_a_schema_id_stay_as_they_are() {
+    let shop = Shop::new();
+    let (Shop { from, to, .. }, user) = (&shop, &shop.sides.from);
+    shop.in_source("kt schema register amounts-value 1.avsc");
+    user.succeed(r"printf '\0\0\0\0\1\202\202\2\n\0\0\0\0\1\2\3\4\n' | kt produce t");
+
+    user.succeed(&shop.copy);
+    user.succeed(&format!("kt backup create b t --from-registry {from}"));
+    user.succeed(&format!("kt backup restore b --to there --rename u --to-registry {to}"));
+
+    for topic in ["t", "u"] {
+        let values = shop.sides.to.run(&format!("kt consume {topic} -f %s")).stdout;
+        assert_eq!(values, [0, 0, 0, 0, 1, 130, 130, 2, 0, 0, 0, 0, 1, 2, 3, 4]);
+    }
+}

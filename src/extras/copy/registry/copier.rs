@@ -7,6 +7,7 @@
 //! A key or value in the registry's wire format starts with a zero byte and a schema id. If the topic has a subject for
 //! its keys or values, all that start this way are taken to have a schema id. Without a subject, such bytes could also
 //! be a plain number. Then the source's registry must know the id, and the remaining bytes must decode with its schema.
+//! A serialized long, such as 00 00 00 00 07 00 00 02, can pass that test by chance, so eight bytes never prove an id.
 
 use std::cell::RefCell;
 use std::collections::{HashMap, HashSet};
@@ -103,19 +104,9 @@ struct SideState {
     ids: HashMap<u32, u32>,
     /// The ids for which the source's registry has no schema.
     unknown_ids: HashSet<u32>,
+    /// The ids that were left as they are in eight bytes, which may be a number.
+    doubtful_ids: HashSet<u32>,
     has_warned: bool,
-}
-
-impl SideState {
-    /// Whether bytes that decode with a schema are still more likely to be a plain number.
-    ///
-    /// A serialized long, such as 00 00 00 00 07 00 00 02, looks like schema id 7 and may decode by chance. So unless a
-    /// schema was already found, eight bytes count as a number in keys, which often are numbers, and in values where
-    /// other records had unknown ids.
-    fn is_probably_number(&self, side: Side, bytes: &[u8]) -> bool {
-        let numbers_are_likely = side == Side::Key || !self.unknown_ids.is_empty();
-        bytes.len() == LONG_BYTES && self.ids.is_empty() && numbers_are_likely
-    }
 }
 
 impl TopicSchemas {
@@ -248,6 +239,13 @@ impl<'a> SchemaCopier<'a> {
             if target_id == id {
                 return Ok(None);
             }
+            if topic.sides[side as usize].doubtful_ids.remove(&id) {
+                self.route.consent.permit(Harm::new(
+                    HarmId::WRONG_SCHEMA_ID,
+                    format!("its {side} has schema id {id}, which earlier ones have kept as if they were numbers"),
+                    "back the topic up, and restore that backup under another name",
+                ))?;
+            }
             topic.has_translated = true;
             return Ok(Some(target_id));
         }
@@ -301,7 +299,8 @@ impl<'a> SchemaCopier<'a> {
                 return Ok(false);
             }
 
-            if state.is_probably_number(side, bytes) {
+            if bytes.len() == LONG_BYTES {
+                state.doubtful_ids.insert(id);
                 self.warn_once(topic, side, &format!("is a number, or has schema id {id}"));
                 return Ok(false);
             }
