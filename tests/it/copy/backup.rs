@@ -297,3 +297,30 @@ fn a_tombstone_that_compaction_has_removed_is_backed_up_all_the_same() {
     let records = sides.to.succeed(r#"kt consume t --jq '"\(.key)=\(.value)"' | xargs"#);
     assert_eq!(records, "gone=1 kept=1 quiet=1 gone=null kept=2\n");
 }
+
+#[test]
+fn a_run_with_the_key_adds_the_tombstones_that_earlier_runs_have_passed() {
+    let sides = Sides::new("", "");
+    let user = &sides.from;
+    let recipient = user.keygen("key");
+    user.succeed(&format!(
+        "kt topics create t --config cleanup.policy=compact --config delete.retention.ms=0 && \
+         printf 'first:1\\nquiet:1\\n' | kt produce t -K : && kt backup create b --encrypt-to {recipient}"
+    ));
+
+    // The first hole lies within a file, and before the record of the second key.
+    for (deleted, before, after) in [("first", "a:1", "second:1"), ("second", "b:1", "c:1")] {
+        user.succeed(&format!(
+            "printf '{before}\\n{deleted}:\\n' | kt produce t -K : --null '' && kt broker-ctl compact t && \
+             echo {after} | kt produce t -K : && kt broker-ctl compact t"
+        ));
+        user.run("kt backup create b");
+    }
+    user.fail("kt backup verify b --identity key", "may have missed tombstones");
+
+    user.warn("kt backup create b --identity key", "tombstones of 2 keys");
+    user.succeed("kt backup verify b --identity key && kt backup restore b --identity key --to there");
+
+    let records = sides.to.succeed(r#"kt consume t --jq '"\(.key)=\(.value)"' | xargs"#);
+    assert_eq!(records, "first=1 quiet=1 a=1 first=null second=1 b=1 second=null c=1\n");
+}

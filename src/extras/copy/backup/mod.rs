@@ -19,6 +19,7 @@ mod manifest;
 mod packing;
 mod prepare;
 mod read;
+mod repair;
 mod replaced;
 mod segment;
 mod store;

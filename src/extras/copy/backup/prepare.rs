@@ -409,7 +409,7 @@ impl Prepared {
         let (writer, warning) = run_blocking(move || {
             let claim = Claim::take(store, &mut manifest, revision.as_ref(), &expired_files)?;
             let warning = unlisted::clear(&claim, &manifest, &known_partitions, unlisted_files)?;
-            Ok::<_, Error>((Writer::new(claim, manifest, names, backup_options.keep), warning))
+            Ok::<_, Error>((Writer::new(claim, manifest, names, backup_options), warning))
         })
         .await?;
 

@@ -22,12 +22,16 @@ use kt_formats::record::{Batch, NO_PRODUCER_EPOCH, NO_PRODUCER_ID, NO_SEQUENCE, 
 use super::care::Pruned;
 use super::claim::Claim;
 use super::manifest::{Manifest, Partition, StoredTopic};
+use super::packing::Keys;
+use super::prepare::BackupOptions;
+use super::repair;
 use super::segment::{RecordSummary, Segment};
 use super::store::{MANIFEST, run_blocking};
 use crate::accounting::account::Account;
 use crate::catalog::Catalog;
 use crate::error::{Error, Result, about};
 use crate::inventory::{Topic, TopicDetails};
+use crate::planning::tombstones::MissedTombstones;
 use crate::transfer::shape::Piece;
 use crate::transfer::sink::{SourcePartition, Written};
 
@@ -72,6 +76,10 @@ pub(crate) struct Writer {
     topic_names: Vec<String>,
     /// The age beyond which files are pruned.
     max_age: Option<Duration>,
+    /// For reading the files that get missed tombstones.
+    keys: Keys,
+    /// The files that are deleted once the stored manifest lists their replacements.
+    replaced_files: Vec<String>,
 
     open_parts: HashMap<SourcePartition, Part>,
     open_bytes: usize,
@@ -104,12 +112,14 @@ fn is_a_day_later(first_ms: i64, contents: RecordSummary) -> bool {
 }
 
 impl Writer {
-    pub(super) fn new(claim: Claim, manifest: Manifest, topic_names: Vec<String>, max_age: Option<Duration>) -> Self {
+    pub(super) fn new(claim: Claim, manifest: Manifest, topic_names: Vec<String>, options: BackupOptions) -> Self {
         Self {
             claim: Arc::new(claim),
             manifest,
             topic_names,
-            max_age,
+            max_age: options.keep,
+            keys: options.keys,
+            replaced_files: Vec::new(),
             open_parts: HashMap::new(),
             open_bytes: 0,
             buffered_bytes: 0,
@@ -353,6 +363,32 @@ impl Writer {
         Ok(())
     }
 
+    /// Puts tombstones into the holes of stored files. Returns the number of keys that have found no hole.
+    pub async fn add_tombstones(&mut self, partition: SourcePartition, mut missed: MissedTombstones) -> Result<usize> {
+        self.finish_commit().await?;
+        self.upload_all_parts().await?;
+
+        let name = TopicPartition::new(self.topic_names[partition.topic].as_str(), partition.number);
+        let claim = self.claim.clone();
+        let manifest = self.manifest.clone();
+        let keys = self.keys.clone();
+
+        let (replacements, keys_left) = run_blocking(move || {
+            let replacements = match manifest.view(name) {
+                Some(view) => repair::add_tombstones(&*claim.store, &manifest, &view, &keys, &mut missed)?,
+                None => Vec::new(),
+            };
+            Ok::<_, Error>((replacements, missed.keys.len()))
+        })
+        .await?;
+
+        for replacement in replacements {
+            self.stored_partition(partition).segments[replacement.index] = replacement.segment;
+            self.replaced_files.push(replacement.old_name);
+        }
+        Ok(keys_left)
+    }
+
     /// Stores all records that were appended, and then the manifest. Returns what it has pruned. Cancel safe.
     ///
     /// Unless this is the run's last checkpoint, an unchanged manifest is only written once per [`IDLE_INTERVAL`].
@@ -366,7 +402,8 @@ impl Writer {
         } else {
             Vec::new()
         };
-        let expired_files = Pruned::all_files(&pruned);
+        let mut expired_files = Pruned::all_files(&pruned);
+        expired_files.append(&mut self.replaced_files);
 
         let claim = self.claim.clone();
         let manifest_path = claim.store.path(MANIFEST);

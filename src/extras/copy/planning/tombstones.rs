@@ -3,14 +3,15 @@
 //! A broker keeps a tombstone only for `delete.retention.ms`. If the last run is longer ago, and compaction has left
 //! holes in the new offsets, the keys of both sides are compared. A key that only the target has was deleted.
 //!
-//! A backup then gets a tombstone for it, at one of the holes. Any hole will do, because the key has no later record. A
+//! A backup then gets a tombstone for it, at one of the holes. Any hole will do, because the key has no later record. If
+//! the new offsets have too few holes, an earlier run has passed them, and the files that have them are rewritten. A
 //! target cluster is not changed, because its own producers may be using the key, so the run reports it.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use bytes::Bytes;
 use kt_client::admin::{IsolationLevel, OffsetSpec};
-use kt_formats::record::{BatchOptions, RecordBatchBuilder};
+use kt_formats::record::{Batch, BatchOptions, RecordBatchBuilder};
 use kt_ops::words::count;
 
 use super::job::{Job, Prepared};
@@ -32,6 +33,7 @@ const CATCH_UP_ROUNDS: usize = 3;
 /// The tombstones that a partition of a backup still needs.
 #[derive(Clone, Debug)]
 pub(crate) struct MissedTombstones {
+    /// In the order of their last records.
     pub keys: Vec<Vec<u8>>,
     /// The last time at which the keys are known to have existed.
     timestamp: i64,
@@ -60,6 +62,47 @@ impl MissedTombstones {
             offsets: fetched.offsets.clone(),
             batches,
         })
+    }
+
+    /// Returns the batches of a stored file with tombstones in its last holes, or `None` if it has no holes.
+    ///
+    /// Call this for the last file first. Each key has left a hole of its own behind its last record, so giving the
+    /// last hole to the last key puts every tombstone behind the records that it deletes.
+    pub fn fill_last_holes(&mut self, stored: &FetchedBatches) -> Result<Option<Vec<Bytes>>> {
+        let mut record_offsets = Vec::new();
+        stored.visit(|record| record_offsets.push(record.offset))?;
+
+        let holes = stored.offsets.clone().rev();
+        let holes = holes.filter(|offset| record_offsets.binary_search(offset).is_err());
+        let mut by_offset: BTreeMap<_, _> = holes
+            .map_while(|offset| Some((offset, self.next_batch(offset)?)))
+            .collect();
+        if by_offset.is_empty() {
+            return Ok(None);
+        }
+
+        for bytes in &stored.batches {
+            let Some(batch) = Batch::parse(bytes)? else { continue };
+            let offsets = batch.header.base_offset..batch.header.next_offset();
+            if by_offset.range(offsets.clone()).next().is_none() {
+                by_offset.insert(offsets.start, bytes.clone());
+                continue;
+            }
+
+            // A tombstone lies within this batch, so each record gets a batch of its own.
+            let single = FetchedBatches {
+                partition: stored.partition.clone(),
+                topic_id: stored.topic_id,
+                offsets,
+                batches: vec![bytes.clone()],
+            };
+            single.visit(|record| {
+                let mut builder = builder_at(record.offset);
+                builder.append_record(record);
+                by_offset.insert(record.offset, builder.build());
+            })?;
+        }
+        Ok(Some(by_offset.into_values().collect()))
     }
 
     fn next_batch(&mut self, offset: i64) -> Option<Bytes> {

@@ -578,10 +578,17 @@ impl<'a> ReadLoop<'a> {
         // The new offsets had too few holes for these tombstones, because an earlier run has passed theirs.
         if matches!(ending, Ending::Done) {
             for (partition, missed) in std::mem::take(&mut self.missed_tombstones) {
-                self.add_shortfall(Shortfall::MissedTombstones {
-                    partition: partition.named(&read_plan.topics),
-                    keys: missed.keys.len(),
-                });
+                let keys = match &mut self.sink {
+                    Sink::Backup(writer) => writer.add_tombstones(partition, missed).await?,
+                    Sink::Cluster(_) => missed.keys.len(),
+                };
+
+                if keys == 0 {
+                    self.update_account(partition, |account| account.may_lack_tombstones = false)?;
+                } else {
+                    let partition = partition.named(&read_plan.topics);
+                    self.add_shortfall(Shortfall::MissedTombstones { partition, keys });
+                }
             }
         }
 
