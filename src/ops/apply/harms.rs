@@ -9,10 +9,12 @@ use crate::configs::alter::ConfigChanges;
 use crate::configs::harms::of_values;
 use crate::harm::{Consent, Harm, HarmId, Refused};
 use crate::plan::change_set::value;
+use crate::plan::harms::of_omissions;
 use crate::plan::{Edit, Resource, State};
 use crate::spelling::near_miss_of;
 
-/// Refuses the ACLs and configs that `kt acls add` and `kt configs set` refuse, and a mistyped `--keep-config`.
+/// Refuses the ACLs and configs that `kt acls add` and `kt configs set` refuse, a mistyped `--keep-config`, and an
+/// omitted retention.
 #[boxed]
 pub async fn check(admin: &Admin, edits: &[Edit], kept_configs: &[String], consent: Consent) -> Result<(), Refused> {
     let mut new_acls = Rules::new();
@@ -38,6 +40,10 @@ pub async fn check(admin: &Admin, edits: &[Edit], kept_configs: &[String], conse
             }
             _ => {}
         }
+    }
+
+    if let Some(harm) = of_omissions(admin, edits).await {
+        consent.permit(harm)?;
     }
 
     flaws::check(admin, &new_acls, consent).await

@@ -1,9 +1,9 @@
 //! Tells the losses that a change has asked for from those that it has not, which are harms.
 
-use kt_client::admin::ResourceType;
+use kt_client::admin::{Admin, ResourceType};
 use kt_client::wording::list;
 
-use super::losses::{Cause, Loss};
+use super::losses::{self, Cause, Loss};
 use super::review::Occasion;
 use super::{Edit, Resource, State};
 use crate::harm::{Harm, HarmId};
@@ -21,6 +21,28 @@ pub fn of(edits: &[Edit], losses: &[Loss], occasion: Occasion) -> Vec<Harm> {
     ];
 
     harms.into_iter().flatten().collect()
+}
+
+/// A file that omits a topic's retention or cleanup policy does harm even while the records are too young to be deleted.
+pub(crate) async fn of_omissions(admin: &Admin, edits: &[Edit]) -> Option<Harm> {
+    let changes = edits.iter().filter(|edit| edit.is_change());
+
+    let mut topics = Vec::new();
+    for edit in changes.clone() {
+        if let Resource::Config { resource, key } = &edit.thing
+            && resource.resource_type == ResourceType::Topic
+            && edit.after == State::Absent
+            && [POLICY, "retention.ms", "retention.bytes"].contains(&key.as_str())
+        {
+            topics.push(resource);
+        }
+    }
+
+    let is_of_topics =
+        |edit: &&Edit| matches!(&edit.thing, Resource::Config { resource, .. } if topics.contains(&resource));
+    let edits: Vec<_> = changes.filter(is_of_topics).cloned().collect();
+
+    unnamed_retention(&edits, &losses::eventual(admin, &edits).await, Occasion::Declared)
 }
 
 fn repartitioned_state(edits: &[Edit]) -> Option<Harm> {
@@ -80,9 +102,13 @@ fn unnamed_retention(edits: &[Edit], losses: &[Loss], occasion: Occasion) -> Opt
     }
 
     if occasion == Occasion::Declared {
+        let mut configs = format!("{}: {}", cleanup.key, cleanup.value);
+        if cleanup.key != POLICY && matches!(new_value(edits, &loss.topic, POLICY), Some(State::Absent)) {
+            configs += &format!(" and {POLICY}: delete");
+        }
+
         let safe_way = format!(
-            "to keep the records, add the topic's present configs to its file. To delete them, write {}: {} there",
-            cleanup.key, cleanup.value
+            "to keep the records, add the topic's present configs to its file. To delete them, write {configs} there"
         );
         return Some(Harm::new(HarmId::UNNAMED_RETENTION, effect, safe_way));
     }

@@ -40,6 +40,19 @@ const SUBJECT: &str = r#"echo '{"type":"record","name":"R","fields":[{"name":"a"
     kt schema register orders-value a.avsc"#;
 
 pub const ROWS: &[Row] = &[
+    // The record is too young to be deleted at once.
+    Row {
+        id: "unnamed-retention",
+        broker: "",
+        setup: r#"kt topics create young empty --config retention.ms=-1; echo v | kt produce young
+            for name in young empty; do
+                echo "{apiVersion: kafka.strimzi.io/v1, kind: KafkaTopic, metadata: {name: $name}, spec: {partitions: 1}}" > $name.yaml
+            done"#,
+        harmful: "kt apply young.yaml",
+        has_dry_run: true,
+        state: CONFIGS,
+        healthy: "kt apply empty.yaml",
+    },
     Row {
         id: "unnamed-retention",
         broker: "",

@@ -217,6 +217,21 @@ pub async fn of(admin: &Admin, edits: &[Edit]) -> Vec<Loss> {
         .collect()
 }
 
+/// Returns what these edits would lose in time: all records of each topic whose cleanup becomes stricter.
+#[boxed]
+pub(super) async fn eventual(admin: &Admin, edits: &[Edit]) -> Vec<Loss> {
+    let threats = threats_of(admin, edits).await;
+    if threats.is_empty() {
+        return Vec::new();
+    }
+
+    let topics: BTreeSet<String> = threats.iter().map(|threat| threat.topic.clone()).collect();
+    let report = lag::of_topics(admin, topics).await.ok();
+
+    let losses = threats.into_iter().map(|threat| threat.into_loss(report.as_ref()));
+    losses.filter(|loss| loss.records != Some(0)).collect()
+}
+
 /// Returns the threats that these edits pose, sorted by topic.
 async fn threats_of(admin: &Admin, edits: &[Edit]) -> Vec<Threat> {
     let mut threats = Vec::new();
