@@ -137,3 +137,15 @@ fn a_mask_is_checked_on_the_first_records_whenever_they_come() {
     user.succeed(r#"echo '{"eMail":"secret"}' | kt produce t"#);
     user.fail(copy, "the field 'eMail'");
 }
+
+#[test]
+fn an_exclusion_that_matches_only_a_part_of_a_name_is_refused() {
+    let (user, _broker) = User::with_broker("--topic pii.users --topic orders --topic orders.dlq");
+    let backup = |pattern: &str| format!("kt backup create b --dry-run --exclude '{pattern}'");
+
+    for (pattern, advice) in [("^pii", "^pii.*"), ("pii", ".*pii.*"), ("/pii.*/", ".*pii.*")] {
+        user.fail(&backup(pattern), &format!("write --exclude '{advice}'"));
+        assert!(!user.succeed(&backup(advice)).contains("pii.users"));
+    }
+    user.succeed(&backup("orders"));
+}

@@ -1,7 +1,7 @@
 //! Notices an `--exclude` that lets a topic pass which it was clearly meant to stop.
 //!
-//! An exclusion is one regular expression. It is a harm if it would match a copied topic as a list, as a glob, or
-//! without a typo. One that simply matches nothing is fine, because its topics may not exist yet.
+//! An exclusion is one regular expression. It is a harm if it would match a copied topic as a list, as a glob, as a
+//! search, or without a typo. One that simply matches nothing is fine, because its topics may not exist yet.
 
 use kt_java::regex::JavaRegex;
 use kt_ops::harm::{Harm, HarmId};
@@ -23,6 +23,7 @@ pub(crate) async fn check(source: &Source, topics: &[Topic], options: &Options) 
             options.permit(Harm::new(HarmId::UNMATCHED_GUARD, effect, safe_way))
         };
         let names = || topics.iter().map(|topic| topic.name.as_str());
+        let as_search = regex_of_search(pattern);
 
         if let Some(name) = names().find(|name| matches_as_list(pattern, name)) {
             refuse(name, "give each pattern its own --exclude".to_owned())?;
@@ -33,14 +34,42 @@ pub(crate) async fn check(source: &Source, topics: &[Topic], options: &Options) 
                 format!("it takes a regular expression, so write --exclude '{regex}'"),
             )?;
         } else if let Some(name) = names().find(|name| matches_but_for_typo(pattern, name)) {
-            // Two topics may well have similar names, of which only one is excluded.
-            let all_topics = source.list_topics().await?;
-            if !all_topics.iter().any(|other| matches(pattern, other)) {
+            if matches_no_topic(source, pattern).await? {
                 refuse(name, format!("did you mean '{name}'?"))?;
             }
+        } else if let Some(name) = names().find(|name| matches(&as_search, name))
+            && matches_no_topic(source, pattern).await?
+        {
+            refuse(
+                name,
+                format!("it must match the whole name, so write --exclude '{as_search}'"),
+            )?;
         }
     }
     Ok(())
+}
+
+/// Two topics may well have similar names, of which only one is excluded.
+async fn matches_no_topic(source: &Source, pattern: &str) -> Result<bool> {
+    let all_topics = source.list_topics().await?;
+
+    Ok(!all_topics.iter().any(|name| matches(pattern, name)))
+}
+
+/// Matches the whole of each name in which `grep` would find the pattern. Slashes around it are dropped.
+fn regex_of_search(pattern: &str) -> String {
+    let mut regex = pattern.trim_matches('/').to_owned();
+
+    if regex.contains('|') {
+        regex = format!("({regex})");
+    }
+    if !regex.starts_with('^') && !regex.starts_with(".*") {
+        regex.insert_str(0, ".*");
+    }
+    if !regex.ends_with('$') && !regex.ends_with(".*") {
+        regex.push_str(".*");
+    }
+    regex
 }
 
 fn matches(pattern: &str, name: &str) -> bool {
