@@ -255,6 +255,16 @@ impl Admin {
         self.collect_results(resources, results).await
     }
 
+    /// Returns a topic's configs once, if a producer has prefetched them.
+    #[doc(hidden)]
+    pub fn take_prefetched_configs(&self, topic: &str) -> Option<Vec<ConfigEntry>> {
+        let response = self.router.cache().take_prefetched_configs()?;
+        let result = response.results.first()?;
+
+        let is_described = result.resource_name.as_str() == topic && result.error_code == ErrorCode::NONE.code();
+        is_described.then(|| result.configs.iter().map(config_entry).collect())
+    }
+
     async fn describe_configs_at(
         &self,
         target: Target,

@@ -217,10 +217,19 @@ impl Admin {
     #[boxed]
     pub async fn describe_for_producer(&self, name: &str) -> Option<TopicDescription> {
         let prefetched = [true, false].into_iter().find_map(|is_idempotent| {
-            let topic = name.into();
-            self.router
-                .cache()
-                .take_prefetched(&Prefetch::Producer { topic, is_idempotent })
+            let cache = self.router.cache();
+            let plain = Prefetch::Producer {
+                topic: name.into(),
+                is_idempotent,
+            };
+            let of_keys = Prefetch::ProducerOfKeys {
+                topic: name.into(),
+                is_idempotent,
+            };
+
+            cache
+                .take_prefetched(&plain)
+                .or_else(|| cache.take_prefetched(&of_keys))
         });
         if let Some(response) = prefetched
             && let [topic] = &response.topics[..]

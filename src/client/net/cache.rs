@@ -11,7 +11,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use kt_formats::wire::api::ApiKey;
-use kt_formats::wire::messages::MetadataResponse;
+use kt_formats::wire::messages::{DescribeConfigsResponse, MetadataResponse};
 use parking_lot::Mutex;
 
 use super::metadata::{self, Answer, Prefetch, Topic};
@@ -51,6 +51,7 @@ struct State {
     last_view: Option<Arc<View>>,
     topics: HashMap<Arc<str>, Received<Arc<Topic>>>,
     prefetched: Option<(Prefetch, Received<MetadataResponse>)>,
+    prefetched_configs: Option<Received<DescribeConfigsResponse>>,
 }
 
 #[derive(Debug, Default)]
@@ -152,6 +153,16 @@ impl MetadataCache {
     /// request.
     pub fn take_prefetched(&self, expected: &Prefetch) -> Option<MetadataResponse> {
         let (_, response) = self.0.lock().prefetched.take_if(|(prefetch, _)| prefetch == expected)?;
+        response.is_within(RECENT).then_some(response.value)
+    }
+
+    pub fn set_prefetched_configs(&self, response: DescribeConfigsResponse) {
+        self.0.lock().prefetched_configs = Some(Received::now(response));
+    }
+
+    /// Removes and returns the prefetched configs, if they are recent.
+    pub fn take_prefetched_configs(&self) -> Option<DescribeConfigsResponse> {
+        let response = self.0.lock().prefetched_configs.take()?;
         response.is_within(RECENT).then_some(response.value)
     }
 }

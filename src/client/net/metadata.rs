@@ -100,17 +100,25 @@ pub enum Prefetch {
         topic: Arc<str>,
         is_idempotent: bool,
     },
+    /// The same, and the topic's configs, which tell whether it is compacted.
+    ProducerOfKeys {
+        topic: Arc<str>,
+        is_idempotent: bool,
+    },
 }
 
 impl Prefetch {
     pub(super) fn request(&self, version: i16) -> MetadataRequest {
         let scope = match self {
             Self::AllTopics => TopicScope::All,
-            Self::Topic(topic) | Self::Producer { topic, .. } => TopicScope::Named(std::slice::from_ref(topic)),
+            Self::Topic(topic) | Self::Producer { topic, .. } | Self::ProducerOfKeys { topic, .. } => {
+                TopicScope::Named(std::slice::from_ref(topic))
+            }
         };
 
         // They tell a writer whether it may read the topic's configs.
-        let with_operations = matches!(self, Self::Producer { .. }) && version >= FIRST_WITH_OPERATIONS;
+        let is_writer = matches!(self, Self::Producer { .. } | Self::ProducerOfKeys { .. });
+        let with_operations = is_writer && version >= FIRST_WITH_OPERATIONS;
         scope
             .request(version)
             .with_include_topic_authorized_operations(with_operations)

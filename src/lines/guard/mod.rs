@@ -12,7 +12,9 @@ use std::sync::Arc;
 use kt_ops::harm::{Consent, Harm, HarmId, Refused};
 use kt_ops::operations::Command;
 use kt_ops::records::path::Part;
-use kt_ops::write_target::{EarlyRecords, Facts, Finding, Fit, KeyPartitioner, Needs, Placement, Retention, Target};
+use kt_ops::write_target::{
+    EarlyRecords, Facts, Finding, Fit, KeyHomes, KeyPartitioner, Needs, Placement, Retention, Target,
+};
 
 use self::read_ahead::ReadAhead;
 pub use self::rereadable::Rereadable;
@@ -41,6 +43,8 @@ pub struct Guard {
     /// The user is asked only once about each kind.
     accepted: BTreeSet<HarmId>,
     pub prefetches_producer_id: bool,
+    /// Whether the partitioner will get keys, as far as that is known before the cluster is asked.
+    pub expects_keys: bool,
     /// With `--failed-lines`, the records for a missing partition are saved like any others that fail.
     pub saves_failures: bool,
     /// `None` until the cluster has been asked.
@@ -51,6 +55,9 @@ pub struct Guard {
     is_file: bool,
     /// The size of the keys and values so far.
     bytes: u64,
+    has_sampled_keys: bool,
+    /// `None` unless the topic has keys that the partitioner would put elsewhere.
+    key_homes: Option<KeyHomes>,
     placement: Placement,
     by_keys: Option<KeyPartitioner>,
     /// Whether `by_keys` rests on a source with one partition, which later records can disprove.
@@ -69,12 +76,15 @@ impl Guard {
             consent,
             accepted: BTreeSet::new(),
             prefetches_producer_id: false,
+            expects_keys: false,
             saves_failures: false,
             is_topic_missing: None,
             has_tried_creation: false,
             file: None,
             is_file: false,
             bytes: 0,
+            has_sampled_keys: false,
+            key_homes: None,
             placement: Placement::default(),
             by_keys: None,
             assumes_one_partition: false,
@@ -111,7 +121,8 @@ impl Guard {
             return Ok(());
         }
 
-        let is_missing = self.target.connect(self.prefetches_producer_id).await;
+        let checks_keys = self.expects_keys && self.checks(HarmId::SPLIT_KEYS);
+        let is_missing = self.target.connect(self.prefetches_producer_id, checks_keys).await;
         self.is_topic_missing = Some(is_missing);
 
         if is_missing && self.checks(HarmId::MISSPELLED_NAME) {
@@ -144,6 +155,10 @@ impl Guard {
 
     /// Returns an error if the records must not be sent. It may change their partitions, and read ahead in `blocks`.
     pub async fn admit(&mut self, sender: &mut Sender, blocks: &mut Blocks, records: &mut Records) -> Result {
+        if self.is_topic_missing.is_none() {
+            self.expects_keys = records.has_unplaced_keys();
+        }
+
         let parser = blocks.parser();
         self.check_content(&parser, records).await?;
         if records.is_empty() {
@@ -181,6 +196,7 @@ impl Guard {
         }
 
         self.check_chosen_partition(&parser, records).await?;
+        self.check_partitioner(&parser, records).await?;
 
         if let Some(file) = self.file.take() {
             self.check_file(&parser, &file, records).await?;
@@ -217,6 +233,37 @@ impl Guard {
         }
 
         let harm = self.target.check_chosen_partition(partition, records.outlines()).await;
+        self.permit(harm)
+    }
+
+    /// Compares the partitions that the partitioner chooses with those in which a compacted topic has its keys.
+    async fn check_partitioner(&mut self, parser: &Arc<Parser>, records: &Records) -> Result {
+        if !self.checks(HarmId::SPLIT_KEYS) || self.is_topic_missing == Some(true) {
+            return Ok(());
+        }
+
+        if !self.has_sampled_keys && records.has_unplaced_keys() {
+            self.has_sampled_keys = true;
+            self.key_homes = self.target.key_homes().await;
+        }
+        let Some(homes) = &self.key_homes else {
+            return Ok(());
+        };
+
+        let mut harm = homes.check(records.outlines());
+        if let Some(file) = &self.file {
+            let mut blocks = file.open()?.spawn(parser.clone(), None);
+
+            while harm.is_none()
+                && let Some(Ok((later, _))) = blocks.next().await
+            {
+                harm = homes.check(later.outlines());
+
+                if later.is_last() {
+                    break;
+                }
+            }
+        }
         self.permit(harm)
     }
 

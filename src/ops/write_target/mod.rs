@@ -8,6 +8,7 @@ mod admission;
 mod creation;
 mod early;
 mod finding;
+mod key_homes;
 mod limits;
 mod name;
 mod placement;
@@ -28,6 +29,7 @@ pub use self::admission::Intent;
 pub use self::creation::Needs;
 pub use self::early::EarlyRecords;
 pub use self::finding::Finding;
+pub use self::key_homes::KeyHomes;
 pub use self::limits::Limits;
 pub use self::name::misspelled_topic;
 pub use self::placement::{Content, Fit, KeyPartitioner, Placement};
@@ -227,10 +229,12 @@ impl Target {
 async fn look_up(admin: Admin, topic: String) -> Option<Facts> {
     let described = admin.describe_for_producer(&topic).await?;
 
+    let prefetched = admin.take_prefetched_configs(&topic);
+    let mut limits = prefetched.map(|entries| Limits::of_entries(&entries));
+
     // A denied request would show up in the cluster's audit log.
     let operations = described.authorized_operations;
-    let mut limits = None;
-    if operations == i32::MIN || operations & DESCRIBE_CONFIGS != 0 {
+    if limits.is_none() && (operations == i32::MIN || operations & DESCRIBE_CONFIGS != 0) {
         limits = read_limits(&admin, &topic).await;
     }
 

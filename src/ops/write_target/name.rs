@@ -46,12 +46,17 @@ impl Target {
     /// Connects in place of the producer, and returns whether the topic is missing.
     ///
     /// The first request fetches what the producer would ask for, and the producer finds it in the shared cache. So a
-    /// topic that exists costs no round trip.
-    pub async fn connect(&mut self, prefetches_producer_id: bool) -> bool {
-        self.props.observer().prefetch(Prefetch::Producer {
-            topic: self.topic.as_str().into(),
-            is_idempotent: prefetches_producer_id,
-        });
+    /// topic that exists costs no round trip. With `checks_keys`, neither do its [facts](Self::facts).
+    pub async fn connect(&mut self, prefetches_producer_id: bool, checks_keys: bool) -> bool {
+        let topic = self.topic.as_str().into();
+        let is_idempotent = prefetches_producer_id;
+
+        let prefetch = if checks_keys {
+            Prefetch::ProducerOfKeys { topic, is_idempotent }
+        } else {
+            Prefetch::Producer { topic, is_idempotent }
+        };
+        self.props.observer().prefetch(prefetch);
 
         let Some(admin) = self.admin().await else {
             return false;

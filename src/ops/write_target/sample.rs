@@ -46,6 +46,15 @@ impl Target {
         }
     }
 
+    /// Whether one of the topic's last records is known to have a key.
+    pub(crate) async fn shows_keys(&mut self) -> bool {
+        let records = self.last_records().await.unwrap_or_default();
+
+        records
+            .iter()
+            .any(|record| record.with(|record| record.received.key.is_some()))
+    }
+
     /// Reads the oldest and the newest records of the partitions, and returns what `inspect` makes of those that have
     /// arrived within `limit`. Unlike the last records alone, they also show what other writes have buried.
     pub async fn sample_ends<T>(
@@ -102,13 +111,18 @@ impl Target {
     pub(super) async fn last_records(&mut self) -> Option<&[OwnedRecord]> {
         if !self.is_sampled {
             self.is_sampled = true;
-            self.sample = tokio::time::timeout(SAMPLE_TIMEOUT, self.read_last()).await.ok()?;
+            self.sample = self.read_last(SAMPLED_RECORDS).await;
         }
 
         self.sample.as_deref()
     }
 
-    async fn read_last(&mut self) -> Option<Vec<OwnedRecord>> {
+    /// The oldest comes first. `None` if they cannot be read in time.
+    pub(super) async fn read_last(&mut self, count: usize) -> Option<Vec<OwnedRecord>> {
+        tokio::time::timeout(SAMPLE_TIMEOUT, self.find_last(count)).await.ok()?
+    }
+
+    async fn find_last(&mut self, count: usize) -> Option<Vec<OwnedRecord>> {
         let admin = self.admin().await?;
         let with_operations = true;
         let topics = [self.topic.clone()];
@@ -122,7 +136,7 @@ impl Target {
 
         let partitions = Partitions::with(&admin, &self.props, &self.topic, LeaderTimeouts::default()).await;
         let selection = Selection::default();
-        let found = last::find(partitions.ok()?, SAMPLED_RECORDS, &selection).await;
+        let found = last::find(partitions.ok()?, count, &selection).await;
 
         Some(found.ok()?.records)
     }

@@ -215,6 +215,11 @@ pub(crate) async fn run(ui: &mut Ui, target: &Target, request: Produce) -> CliRe
         // A schema would be registered under the wrong name. On a terminal, the reader of lines would take the answer.
         let may_register = syntax.formats.has_files() || syntax.confluent.is_some();
         if (may_register || is_typed) && !guard.saves_failures {
+            let parses_keys = syntax
+                .reader_props
+                .get("parse.key")
+                .is_some_and(|flag| flag.eq_ignore_ascii_case("true"));
+            guard.expects_keys = parses_keys || syntax.is_json || syntax.fixed.key.is_some();
             guard.check_name().await?;
         }
     }

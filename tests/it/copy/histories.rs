@@ -125,7 +125,7 @@ impl History {
         );
         let registry = &self.registries[0];
         self.user().succeed(&format!(
-            "kt produce t -K '|' --avsc now.avsc --schema-registry {registry} --compression-codec {codec} < lines"
+            "kt produce t -K '|' --avsc now.avsc --schema-registry {registry} --compression-codec {codec} --accept split-keys < lines"
         ));
     }
 

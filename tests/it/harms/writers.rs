@@ -183,6 +183,47 @@ fn a_chosen_partition_does_not_split_a_key() {
 }
 
 #[test]
+fn a_partitioner_that_would_split_keys_is_refused_with_the_one_that_fits() {
+    let (user, _broker) = User::with_broker("");
+    user.succeed("seq -f k%g:v 100 > keys && seq -f new%g:v 20 > new");
+
+    for (topic, other) in [
+        ("consistent_random", ""),
+        ("fnv1a_random", ""),
+        ("murmur2_random", "-X partitioner=consistent_random"),
+    ] {
+        let fitting = format!("-X partitioner={topic}");
+        let produce = format!("kt produce {topic} -K :");
+        user.succeed(&format!(
+            "kt topics create {topic} --partitions 3 --config cleanup.policy=compact && {produce} {fitting} < keys"
+        ));
+
+        user.fail(&format!("{produce} {other} < keys"), &fitting);
+        user.fail(&format!("cat new | {produce} {other}"), &fitting);
+        user.succeed(&format!("{produce} {fitting} < keys"));
+
+        let homes = user.succeed(&format!(r"kt consume {topic} -f '%k %p\n' | sort -u"));
+        assert_eq!(homes.lines().count(), 100);
+    }
+}
+
+#[test]
+fn keys_that_were_placed_by_hand_are_not_split_by_the_partitioner() {
+    let (user, _broker) = User::with_broker(
+        "--topic t:2:1:cleanup.policy=compact --topic plain:2 --override allow.everyone.if.no.acl.found=true",
+    );
+
+    // Java puts `a` into partition 0.
+    user.succeed("for topic in t plain; do echo a:1 | kt produce $topic -K : -p 1; done");
+    user.fail("echo a:2 | kt produce t -K :", "--accept split-keys");
+    user.fail("echo a:NULL | kt produce t -K : --null NULL", "--accept split-keys");
+    user.succeed("echo other:1 | kt produce t -K : && echo a:2 | kt produce plain -K :");
+
+    user.succeed("kt acls add t --allow-principal 'User:*' --operation Write,DescribeConfigs");
+    user.succeed("echo a:2 | kt produce t -K :");
+}
+
+#[test]
 fn a_file_is_refused_if_it_would_be_deleted_with_a_segment_that_is_nearly_full() {
     let (user, _broker) = User::with_broker("");
     user.succeed("kt topics create t empty --partitions 1 --config retention.bytes=1MiB --config segment.bytes=4MiB");

@@ -108,8 +108,8 @@ fn a_newer_value_in_another_partition_counts() {
     let (user, _broker) = User::with_broker("--topic dlq");
     user.succeed("kt topics create t --partitions 2 --config cleanup.policy=compact");
     user.succeed("echo b:older | kt produce t -K : -p 1");
-    user.succeed(r"printf 'a:failed\nb:failed\n' | kt produce t -K : -p 0");
-    user.succeed("echo a:newer | kt produce t -K : -p 1");
+    user.succeed(r"printf 'a:failed\nb:failed\n' | kt produce t -K : -p 0 --accept split-keys");
+    user.succeed("echo a:newer | kt produce t -K : -p 1 --accept split-keys");
 
     fail(&user, "t", 0, "a:failed");
     fail(&user, "t", 1, "b:failed");

@@ -38,6 +38,22 @@ fn short_commands_send_no_request_twice_and_share_one_connection() {
 }
 
 #[test]
+fn keys_cost_no_round_trip_unless_the_topic_is_compacted() {
+    let (user, _broker) = User::with_broker("--topic t:3");
+    user.succeed("echo k:v | kt produce t -K :");
+
+    let round_trips = |options: &str| {
+        let network = distant(&user, 100);
+        user.succeed(&format!("echo k:v | kt produce t {options} --map {}", network.map));
+
+        assert_eq!(network.count(Fetch), 0);
+        network.state().round_trips
+    };
+
+    assert_eq!(round_trips("-K :"), round_trips(""));
+}
+
+#[test]
 fn fetches_grow_at_a_distance_unless_their_size_is_set() {
     let (user, _broker) = User::with_broker("--topic t:1");
     user.succeed("seq -f %09999g 1600 | tee input | kt produce t");

@@ -17,10 +17,12 @@ use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use indexmap::IndexSet;
 use kt_formats::wire::ErrorCode;
-use kt_formats::wire::messages::{InitProducerIdRequest, MetadataRequest, MetadataResponse};
+use kt_formats::wire::messages::describe_configs_request::DescribeConfigsResource;
+use kt_formats::wire::messages::{DescribeConfigsRequest, InitProducerIdRequest, MetadataRequest, MetadataResponse};
 use parking_lot::Mutex;
 use tokio::sync::OnceCell;
 
+use crate::admin::ResourceType;
 use crate::config::{Address, ClientConfig};
 use crate::error::ApiError;
 use crate::net::backoff::Backoff;
@@ -203,9 +205,10 @@ impl Nodes {
 
         let version = conn.version_of::<MetadataRequest>()?;
         let request = prefetch.request(version);
-        let (response, ()) = tokio::join!(
+        let (response, (), ()) = tokio::join!(
             conn.call(&request, version, timeout),
-            self.prefetch_producer_id(conn, prefetch)
+            self.prefetch_producer_id(conn, prefetch),
+            self.prefetch_configs(conn, prefetch)
         );
 
         let response = response?;
@@ -223,6 +226,9 @@ impl Nodes {
             Prefetch::Producer {
                 is_idempotent: true,
                 ..
+            } | Prefetch::ProducerOfKeys {
+                is_idempotent: true,
+                ..
             }
         ) {
             return;
@@ -234,6 +240,26 @@ impl Nodes {
         let request = producer_id_request();
         let response = conn.call(&request, version, self.config.request_timeout).await;
         *self.cluster.prefetched_producer_id.lock() = response.ok();
+    }
+
+    /// Requests the topic's configs if `prefetch` is for a producer of keys. Errors are ignored here, too.
+    async fn prefetch_configs(&self, conn: &Conn, prefetch: &Prefetch) {
+        let Prefetch::ProducerOfKeys { topic, .. } = prefetch else {
+            return;
+        };
+        let Ok(version) = conn.version_of::<DescribeConfigsRequest>() else {
+            return;
+        };
+
+        let resource = DescribeConfigsResource::default()
+            .with_resource_type(ResourceType::Topic as i8)
+            .with_resource_name(topic.to_string().into())
+            .with_configuration_keys(None);
+        let request = DescribeConfigsRequest::default().with_resources(vec![resource]);
+
+        if let Ok(response) = conn.call(&request, version, self.config.request_timeout).await {
+            self.cluster.cache.set_prefetched_configs(response);
+        }
     }
 
     /// Returns the cluster and node that a connection must reach. `node_id` is `None` if any node of the cluster will
