@@ -80,14 +80,18 @@ pub fn run(ui: &mut Ui, session: &Session, args: &Args) -> CliResult {
 
     runtime::sharing(|| {
         check(&trials, &commands).map_err(refusal)?;
+        let removals = harms::AclRemovals::of(ui, session, &commands);
         if !args.dry_run {
-            harms::check(ui, session, &commands).map_err(refusal)?;
+            harms::check(ui, session, &commands, &removals).map_err(refusal)?;
         }
 
         for (n, (line, words)) in commands.iter().enumerate() {
             ui.reset();
             session.options().hand_down(words, &mut ui.common);
             accepted_harms.iter().try_for_each(|id| ui.accept(id))?;
+
+            // In a dry run, the ACLs of the earlier lines are still there, too.
+            ui.acls_removed_by_batch = removals.after(if args.dry_run { 0 } else { *line });
 
             let end = match args.dry_run {
                 true => dry_run(ui, session, &trials, &format!("{name}, line {line}"), words),

@@ -103,6 +103,8 @@ pub struct Ui {
     accepted_questions: Arc<Mutex<IndexSet<String>>>,
     /// See [`Ui::for_preview`].
     found_harms: Option<kt_ops::harm::Found>,
+    /// The ACLs that other lines of a batch remove, each with the options that choose its cluster.
+    pub(crate) acls_removed_by_batch: Vec<(String, kt_client::admin::AclBinding)>,
 }
 
 /// Drops what nobody reads any more. A broken pipe would end the command with exit code 0.
@@ -159,6 +161,7 @@ impl Ui {
             hints: RefCell::default(),
             accepted_questions: Arc::default(),
             found_harms: None,
+            acls_removed_by_batch: Vec::new(),
         }
     }
 
@@ -186,6 +189,7 @@ impl Ui {
             hints: RefCell::default(),
             accepted_questions: Arc::default(),
             found_harms: None,
+            acls_removed_by_batch: Vec::new(),
         }
     }
 

@@ -3,6 +3,7 @@
 use std::io::{self, BufRead, BufReader, IsTerminal, Write};
 use std::sync::Arc;
 
+use kt_client::admin::AclBinding;
 use kt_ops::harm::{Ask, Consent, Found, HarmId};
 
 use super::{Ui, progress, terminal};
@@ -57,9 +58,16 @@ impl Ui {
                 accepted.contains(question) || (ask(question) && accepted.insert(question.to_owned()))
             })
         });
+
+        let connection = self.connection();
+        let removals = self.acls_removed_by_batch.iter();
+        let on_this_cluster = removals.filter(|(cluster, _)| *cluster == connection);
+        let removed_acls = on_this_cluster.map(|(_, acl)| acl.clone()).collect();
+
         Consent::to(accepted)
             .asking(ask_once)
-            .with_connection(self.connection())
+            .with_removed_acls(removed_acls)
+            .with_connection(connection)
             .collecting(self.found_harms.clone())
     }
 
@@ -72,6 +80,11 @@ impl Ui {
             .clone_from(&self.connection_options_of_batch);
         silent.found_harms = Some(found);
         silent
+    }
+
+    /// Pairs an ACL with the options that choose the cluster of the last command.
+    pub(crate) fn acl_on_cluster(&self, acl: AclBinding) -> (String, AclBinding) {
+        (self.connection(), acl)
     }
 
     /// Takes a value of `--accept`.

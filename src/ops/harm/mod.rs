@@ -14,6 +14,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
 
+use kt_client::admin::AclBinding;
 use parking_lot::Mutex;
 
 pub use self::ids::HarmId;
@@ -106,6 +107,8 @@ pub struct Consent {
     /// The options that choose the cluster, quoted for a shell.
     connection: String,
     found: Option<Found>,
+    /// The ACLs that other lines of the same batch remove.
+    removed_acls: BTreeSet<AclBinding>,
 }
 
 impl Consent {
@@ -134,6 +137,17 @@ impl Consent {
     pub fn collecting(mut self, found: Option<Found>) -> Self {
         self.found = found;
         self
+    }
+
+    /// Names the ACLs that other lines of the same batch remove. It is no harm that this line leaves them.
+    #[must_use]
+    pub fn with_removed_acls(mut self, acls: BTreeSet<AclBinding>) -> Self {
+        self.removed_acls = acls;
+        self
+    }
+
+    pub(crate) fn is_removed_by_batch(&self, acl: &AclBinding) -> bool {
+        self.removed_acls.contains(acl)
     }
 
     /// Makes the commands in advice run on the cluster that these options choose. They are quoted already.

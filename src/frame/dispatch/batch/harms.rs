@@ -2,19 +2,65 @@
 //!
 //! Each change gets a silent dry run. That shows the cluster as it is before the batch, so the harm of a line counts
 //! only if no earlier line touches the same names. Any other harm is refused when its line runs.
+//!
+//! An ACL that a removal leaves is no harm if a later line removes it.
 
 use std::collections::BTreeSet;
 
-use kt_client::admin::ResourceType;
+use kt_client::admin::{AclBinding, ResourceType};
 use kt_ops::harm::{Found, Harm, HarmId};
-use kt_ops::plan::Resource;
+use kt_ops::plan::{Resource, State};
 
 use super::{Numbered, line, manages_cluster, target};
 use crate::args::opts;
 use crate::cluster::Session;
 use crate::{CliResult, Ui};
 
-pub(super) fn check(ui: &Ui, session: &Session, commands: &[Numbered<Vec<String>>]) -> Result<(), Numbered<String>> {
+/// The ACLs that the lines remove, each with the options that choose its cluster.
+#[derive(Default)]
+pub(super) struct AclRemovals(Vec<Numbered<(String, AclBinding)>>);
+
+impl AclRemovals {
+    pub fn of(ui: &Ui, session: &Session, commands: &[Numbered<Vec<String>>]) -> Self {
+        let lines: Vec<_> = commands.iter().filter(|(_, words)| removes_acls(words)).collect();
+        let mut removals = Self::default();
+        if lines.len() < 2 {
+            return removals;
+        }
+
+        for (number, words) in lines {
+            let preview = Preview::of(ui, session, words, Vec::new());
+
+            if !preview.has_failed {
+                removals
+                    .0
+                    .extend(preview.removed_acls.into_iter().map(|acl| (*number, acl)));
+            }
+        }
+        removals
+    }
+
+    pub fn after(&self, line: usize) -> Vec<(String, AclBinding)> {
+        let later = self.0.iter().filter(|(number, _)| *number > line);
+
+        later.map(|(_, acl)| acl.clone()).collect()
+    }
+}
+
+fn removes_acls(words: &[String]) -> bool {
+    let is_acls = target(words).is_some_and(|target| target.name().starts_with("acls"));
+    let has_verb = words.iter().any(|word| word.trim_start_matches('-') == "remove");
+    let is_removal = target(words).is_some_and(|target| target.name() == "acls remove") || (is_acls && has_verb);
+
+    is_removal && is_predictable(words) && line::may_be_change(words)
+}
+
+pub(super) fn check(
+    ui: &Ui,
+    session: &Session,
+    commands: &[Numbered<Vec<String>>],
+    removals: &AclRemovals,
+) -> Result<(), Numbered<String>> {
     let changes: Vec<_> = commands
         .iter()
         .take_while(|(_, words)| is_predictable(words))
@@ -29,7 +75,7 @@ pub(super) fn check(ui: &Ui, session: &Session, commands: &[Numbered<Vec<String>
     let mut touched = BTreeSet::new();
 
     for (number, words) in changes {
-        let preview = Preview::of(ui, session, words);
+        let preview = Preview::of(ui, session, words, removals.after(*number));
         let named = names_in(words);
         let is_independent = touched.is_disjoint(&named) && touched.is_disjoint(&preview.changed);
 
@@ -80,14 +126,16 @@ struct Preview {
     harms: Vec<Harm>,
     /// The names of the topics, groups and principals that it changes.
     changed: BTreeSet<String>,
+    removed_acls: Vec<(String, AclBinding)>,
     changes_brokers: bool,
     has_failed: bool,
 }
 
 impl Preview {
-    fn of(ui: &Ui, session: &Session, words: &[String]) -> Self {
+    fn of(ui: &Ui, session: &Session, words: &[String], removed_later: Vec<(String, AclBinding)>) -> Self {
         let found = Found::default();
         let mut silent = ui.for_preview(found.clone());
+        silent.acls_removed_by_batch = removed_later;
         session.options().hand_down(words, &mut silent.common);
 
         session.begin_dry_run(&mut silent);
@@ -100,6 +148,12 @@ impl Preview {
             ..Self::default()
         };
         for outcome in outcomes.unwrap_or_default() {
+            if let Resource::Acl { acl } = &outcome.edit.thing
+                && outcome.edit.after == State::Absent
+                && outcome.error.is_none()
+            {
+                preview.removed_acls.push(silent.acl_on_cluster(acl.clone()));
+            }
             preview.add(outcome.edit.thing);
         }
         preview
