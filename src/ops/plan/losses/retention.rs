@@ -25,6 +25,7 @@ use super::settings::{
     COMPACTION_LAG_MS, CleanupEdit, Key, MAX_COMPACTION_LAG_MS, POLICY, RETENTION_BYTES, RETENTION_MS, Settings,
     TOMBSTONE_MS,
 };
+use super::wording::HIDDEN_POLICY;
 use super::{Cause, IMMINENT_MS, Threat};
 use crate::lag::Report;
 use crate::plan::State;
@@ -123,13 +124,16 @@ fn lifts_retention(edit: &CleanupEdit<'_>) -> bool {
 
 /// Judges more partitions by the topic's records, because reading its configs has failed with `error`.
 async fn cause_of_growth(admin: &Admin, topic: &str, error: &ApiError) -> Option<Cause> {
-    match Target::new(admin, topic).looks_compacted().await {
+    let mut target = Target::new(admin, topic);
+
+    match target.looks_compacted().await {
         Truth::Yes => Some(Cause::MovedKeys),
         Truth::No => None,
-        Truth::Unknown(()) => Some(Cause::Unknown(format!(
-            "not checked whether it is compacted, and its keys would be split: {}",
-            error.text()
-        ))),
+        Truth::Unknown(()) => {
+            let has_keys = target.shows_keys().await;
+
+            has_keys.then(|| Cause::Unknown(format!("{HIDDEN_POLICY}: {}", error.text())))
+        }
     }
 }
 

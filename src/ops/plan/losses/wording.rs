@@ -11,6 +11,10 @@ use super::{Cause, Loss};
 use crate::time::short_duration;
 use crate::words::count;
 
+/// Begins the reason of a [`Cause::Unknown`] if a topic with keys gets more partitions, and may be compacted. A cause of
+/// its own would change the format of saved plans.
+pub(super) const HIDDEN_POLICY: &str = "its cleanup.policy cannot be read";
+
 /// `topic orders loses 12 records, and is read by group billing`
 impl fmt::Display for Loss {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -20,7 +24,7 @@ impl fmt::Display for Loss {
             None => "an unknown number of records".to_owned(),
         };
 
-        // The two arms that return write a whole sentence. After the others, it goes on to name the topic's readers.
+        // The arms that return write a whole sentence. After the others, it goes on to name the topic's readers.
         match &self.cause {
             Cause::Deletion => write!(f, "topic {topic} loses {records}")?,
             Cause::RetentionMs(ms) => write!(
@@ -38,6 +42,14 @@ impl fmt::Display for Loss {
                     f,
                     "topic {topic} is compacted, and its keys move to other partitions: new values and tombstones may \
                      no longer replace the {records} that it has"
+                );
+            }
+            Cause::Unknown(reason) if reason.starts_with(HIDDEN_POLICY) => {
+                return write!(
+                    f,
+                    "the keys of topic {topic} move to other partitions: if it is compacted, new values and tombstones \
+                     may no longer replace the old ones ({})",
+                    printable::line(reason)
                 );
             }
             Cause::Unknown(reason) if topic.is_empty() => {
