@@ -24,6 +24,8 @@ pub enum Flaw {
         "the principal '{given}' matches no certificate, because brokers see its name without blanks between the parts"
     )]
     BlanksInName { given: String, meant: String },
+    #[error("the principal '{given}' matches no certificate, because brokers do not see its name in OpenSSL's form")]
+    SlashesInName { given: String, meant: String },
     #[error("the host {given} matches no client, because brokers compare it as text with Java's form of the address")]
     FormOfHost { given: String, meant: String },
     #[error("the host {0} matches no client, because brokers compare IP addresses")]
@@ -43,7 +45,7 @@ impl Flaw {
             Self::WildcardInPrincipal(_) => "name each user, or all as User:*".to_owned(),
             Self::ListOfPrincipals(_) => "name each principal by itself, as in User:alice".to_owned(),
             Self::QuotedPrincipal(_) => "remove the quotes".to_owned(),
-            Self::BlanksInName { meant, .. } => format!("write '{meant}'"),
+            Self::BlanksInName { meant, .. } | Self::SlashesInName { meant, .. } => format!("write '{meant}'"),
             Self::FormOfHost { meant, .. } => format!("write {meant}"),
             Self::HostName(_) | Self::HostRange(_) => "name each IP address".to_owned(),
             Self::WildcardInName(pattern) => match pattern.name.strip_suffix('*') {
@@ -96,6 +98,15 @@ fn of_principal(principal: &str) -> Option<Flaw> {
         return Some(Flaw::QuotedPrincipal(principal.to_owned()));
     }
 
+    if kind == "User"
+        && let Some(meant) = name_of_openssl(name)
+    {
+        return Some(Flaw::SlashesInName {
+            given: principal.to_owned(),
+            meant: format!("{kind}:{meant}"),
+        });
+    }
+
     if let Some(compact) = distinguished_name(name).filter(|compact| compact != name) {
         return Some(Flaw::BlanksInName {
             given: principal.to_owned(),
@@ -129,8 +140,34 @@ fn distinguished_name(name: &str) -> Option<String> {
     Some(parts.join(","))
 }
 
+/// Turns OpenSSL's `/C=US/CN=app` into Java's `CN=app,C=US`. `None` if the name has another form, or Java would escape a
+/// part of it.
+fn name_of_openssl(name: &str) -> Option<String> {
+    const ATTRIBUTES: [&str; 8] = ["C", "CN", "DC", "L", "O", "OU", "ST", "UID"];
+
+    let mut parts = Vec::new();
+    for part in name.strip_prefix('/')?.rsplit('/') {
+        let (attribute, value) = part.split_once('=')?;
+
+        let is_plain = value == value.trim() && !value.contains([',', '=', '+', '<', '>', '#', ';', '"', '\\']);
+        if !ATTRIBUTES.contains(&attribute) || !is_plain {
+            return None;
+        }
+        parts.push(part);
+    }
+    Some(parts.join(","))
+}
+
 /// Whether a range such as `10.0.0.0/8` can match depends on the brokers.
 fn of_host(host: &str) -> Option<Flaw> {
+    let bracketed = host.strip_prefix('[').and_then(|rest| rest.strip_suffix(']'));
+    if let Some(Ok(parsed)) = bracketed.map(str::parse) {
+        return Some(Flaw::FormOfHost {
+            given: host.to_owned(),
+            meant: host_address(parsed),
+        });
+    }
+
     let address = host.split(['/', '%']).next().unwrap_or(host);
 
     let Ok(parsed) = address.parse() else {

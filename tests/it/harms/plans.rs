@@ -214,3 +214,32 @@ fn a_batch_is_refused_before_its_first_line_unless_earlier_lines_may_remove_the_
     user.write("accepted", "topics create first\ntopics alter t --partitions 3");
     user.succeed("kt batch accepted --accept split-keys");
 }
+
+#[test]
+fn a_batch_may_leave_an_acl_that_a_later_line_removes() {
+    let (user, _broker) = User::with_broker("");
+    let remove = |operation: &str| format!("acls remove t --allow-principal User:q --operation {operation} --yes\n");
+    user.succeed("kt acls add t --allow-principal User:q --operation Read,Write,All");
+
+    user.write("harmful", remove("Read") + &remove("Write"));
+    user.fail("kt batch harmful", "line 1: refused");
+
+    user.write("healthy", remove("Read") + &remove("All") + &remove("Write"));
+    user.succeed("kt batch healthy --dry-run");
+    assert_eq!(user.rows("kt acls list").len(), 3);
+
+    user.succeed("kt batch healthy");
+    assert!(user.rows("kt acls list").is_empty());
+}
+
+#[test]
+fn an_acl_in_the_notation_of_another_tool_gets_the_form_to_write() {
+    let (user, _broker) = User::with_broker("");
+    let deny = "kt acls add t --dry-run --deny-principal";
+
+    user.fail(&format!("{deny} User:/C=US/CN=a"), "Write 'User:CN=a,C=US'");
+    user.fail(&format!("{deny} User:a --deny-host '[::1]'"), "Write 0:0:0:0:0:0:0:1");
+
+    // LDAP directories name users like this, and so does a mapping rule that ends in `/L`.
+    user.succeed(&format!("{deny} User:cn=a,ou=b"));
+}
