@@ -5,7 +5,6 @@ use std::io::{self, Write};
 
 use kt_formats::wire::ErrorCode;
 use kt_formats::{TopicPartition, boxed};
-use kt_frame::cluster::Session;
 use kt_frame::cluster::nearest;
 use kt_frame::ui::Format;
 use kt_frame::ui::table::{self, Shape, Sheet};
@@ -149,14 +148,14 @@ impl Resetter {
     }
 
     #[boxed(?Send)]
-    pub async fn run(mut self, ui: &mut Ui, session: &Session) -> CliResult {
+    pub async fn run(mut self, ui: &mut Ui) -> CliResult {
         if !self.request.reset.executes && ui.dialect().has_safeguards() {
             let summary = "nothing was changed; add --execute to commit these offsets";
             self.service.session.summarize_dry_run(ui, summary.to_owned());
         }
 
         let mut fault = self.fault.take();
-        let end = self.reset(ui, session, &mut fault).await;
+        let end = self.reset(ui, &mut fault).await;
 
         if end.is_err() {
             nearest::hint_at_topics(ui, &self.service.admin, &self.request.reset.topics.names()).await;
@@ -164,7 +163,7 @@ impl Resetter {
         end
     }
 
-    async fn reset(&self, ui: &mut Ui, session: &Session, fault: &mut Option<CliError>) -> CliResult {
+    async fn reset(&self, ui: &mut Ui, fault: &mut Option<CliError>) -> CliResult {
         let admin = &self.service.admin;
         let request = &self.request.reset;
         let mut undo = UndoFile::of(&self.request)?;
@@ -173,7 +172,7 @@ impl Resetter {
         let mut all = Vec::new();
         while let Some(plan) = self.next_plan(ui, &mut reset, fault).await? {
             self.print_refusals(ui, &plan)?;
-            all.extend(self.execute(ui, session, plan, undo.as_mut()).await?);
+            all.extend(self.execute(ui, plan, undo.as_mut()).await?);
         }
 
         let all = hash_map_order(all, |reset| &reset.group);
@@ -245,7 +244,6 @@ impl Resetter {
     pub async fn execute(
         &self,
         ui: &mut Ui,
-        session: &Session,
         plan: ResetPlan,
         undo: Option<&mut UndoFile>,
     ) -> CliResult<Vec<GroupReset>> {
