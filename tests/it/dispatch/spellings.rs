@@ -169,6 +169,10 @@ fn a_wrong_guess_gets_a_command_with_the_users_arguments() {
         ("acl user create ann -psecret", "kt users create ann"),
         ("list topics -X pass=secret", "kt topics list -X HIDDEN"),
         (
+            "jmx --jmx-auth-prop a=b --one-tim true",
+            "kt jmx --jmx-auth-prop HIDDEN --one-time true",
+        ),
+        (
             "group seek g --to 5 --topics a,b",
             "kt groups reset g --to-offset 5 --topic a --topic b",
         ),

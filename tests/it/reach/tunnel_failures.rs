@@ -60,6 +60,21 @@ fn a_refused_key_is_tried_again() {
 
 #[kt_needs::tunnels]
 #[test]
+fn no_password_is_sent_if_nobody_can_type_one() {
+    let (bastion, via) = bastion_with_own_key();
+    let user = &bastion.user;
+    configure(user, "BatchMode no\nKbdInteractiveAuthentication no");
+    user.succeed(EXPIRE_KEY);
+
+    let unattended = "env -u SSH_ASKPASS -u DISPLAY -u WAYLAND_DISPLAY setsid --wait";
+    let error = user.run(&format!("{unattended} kt topics list --via {via}")).err();
+
+    assert!(error.contains("Permission denied (publickey"), "{error}");
+    assert!(!error.contains("could lock the account"), "{error}");
+}
+
+#[kt_needs::tunnels]
+#[test]
 fn a_rejected_password_ends_the_command() {
     // With one prompt, the server denies permission. With many, it disconnects.
     for (prompts, error) in [(1, "Permission denied"), (9, "Too many authentication failures")] {
