@@ -19,12 +19,11 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from unittest import mock
 
+import dist
 from binaries import BUILDS, ROOT, TARGET, Build, add_executable, build_named
+from dist import VERSION
 from npm_packages import NpmPackages
 from test_dist import need, output
-
-import dist
-from dist import VERSION
 
 KT = Path(os.environ.get("KT_BINARY", TARGET / "debug/kt")).resolve()
 

@@ -24,9 +24,8 @@ from xml.etree import ElementTree
 
 import yaml
 from binaries import ROOT, TARGET, TOOLS, add_executable
-from test_dist import output
-
 from dist import VERSION, copy_sources
+from test_dist import output
 
 WORKFLOW = yaml.safe_load((ROOT / ".github/workflows/release.yml").read_text())
 REPOSITORY = "OWNER/REPOSITORY"
