@@ -18,7 +18,7 @@ fn assert_silent(user: &User, line: &str) {
 /// Where a producer starts, and the file that checks its target. `None` if the records are kt's own, or if the client
 /// of a server has chosen their topic.
 const WRITERS: [(&str, Option<&str>); 19] = [
-    ("lines/producer", Some("tools/console_producer/guard.rs")),
+    ("lines/producer", Some("lines/guard/mod.rs")),
     ("ops/plan/send.rs", Some("extras/console/change/records.rs")),
     ("extras/sql/follow/job.rs", Some("extras/sql/follow/job.rs")),
     ("extras/sql/session/write.rs", Some("extras/sql/session/topics.rs")),
