@@ -210,7 +210,8 @@ fn a_partitioner_that_would_split_keys_is_refused_with_the_one_that_fits() {
 #[test]
 fn keys_that_were_placed_by_hand_are_not_split_by_the_partitioner() {
     let (user, _broker) = User::with_broker(
-        "--topic t:2:1:cleanup.policy=compact --topic plain:2 --override allow.everyone.if.no.acl.found=true",
+        "--topic t:2:1:cleanup.policy=compact --topic plain:2 --override allow.everyone.if.no.acl.found=true \
+         --override super.users=User:admin",
     );
 
     // Java puts `a` into partition 0.
