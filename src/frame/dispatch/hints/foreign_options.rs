@@ -209,6 +209,7 @@ pub(super) fn explain(line: &Line, spelling: &str) -> Option<String> {
             return Some(why.to_owned());
         }
         (name, "--json") => return Some(format!("'kt {name}' has no JSON output")),
+        ("perf-test", "--messages") => "--num-records N says how many records to send",
 
         // These are kcat's.
         ("consume", "-e") => {
