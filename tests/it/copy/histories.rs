@@ -308,9 +308,10 @@ impl History {
         if self.random.random_bool(0.5) {
             self.sides.to.run(&format!("kt topics delete {backup}"));
         }
-        self.sides
-            .to
-            .run(&format!("kt topics alter {backup} --partitions {}", self.partitions));
+        self.sides.to.run(&format!(
+            "kt topics alter {backup} --partitions {} --accept split-keys",
+            self.partitions
+        ));
         let restore = self.user().run(&format!(
             "kt copy --from ./{backup} --to there --rename {backup} --to-registry {registry}"
         ));

@@ -196,7 +196,12 @@ fn long_values_that_look_like_a_schema_id_stay_as_they_are() {
     let shop = Shop::new();
     let (Shop { from, to, .. }, user) = (&shop, &shop.sides.from);
     shop.in_source("kt schema register amounts-value 1.avsc");
-    user.succeed(r"printf '\0\0\0\0\1\202\202\2\n\0\0\0\0\1\2\3\4\n' | kt produce t");
+    // The first is the long 25,330,178, and also a valid record of schema 1.
+    for bytes in ["AAAAAAGCggI=", "AAAAAAECAwQ="] {
+        user.succeed(&format!(
+            r#"echo '{{"value_base64":"{bytes}"}}' | kt produce t --input-format jsonl"#
+        ));
+    }
 
     user.succeed(&shop.copy);
     user.succeed(&format!("kt backup create b t --from-registry {from}"));

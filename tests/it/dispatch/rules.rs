@@ -299,8 +299,9 @@ fn no_stray_word_becomes_a_resource_in_silence() {
         let value_name = arg.get_value_names().and_then(|names| names.first());
         let resource = value_name.filter(|value| ["TOPIC", "GROUP", "USER", "BROKER"].contains(&value.as_str()));
 
-        // The first word of `delete-offsets` is its group, so no word after `--topic` can become a topic.
-        let has_other_words = name.ends_with("delete-offsets") && arg.get_id() == "topics";
+        // The first word of `delete-offsets` is its group, and that of a backup its place, and not a topic.
+        let is_second = arg.get_index() == Some(2);
+        let has_other_words = is_second || (name.ends_with("delete-offsets") && arg.get_id() == "topics");
         if let Some(resource) = resource.filter(|_| arg.is_positional() && !has_other_words) {
             lines.push(format!("{name} --{}", resource.to_lowercase()));
         }

@@ -42,7 +42,8 @@ fn every_command_takes_the_shared_options_before_and_after_its_name() {
             for text in [format!("{options} {name}"), format!("{name} {options}")] {
                 let line = read(&text);
 
-                assert_eq!(line.path(), bare.path(), "{text}");
+                // A noun that has only these options lists.
+                assert_eq!(line.path()[..bare.path().len()], bare.path(), "{text}");
                 assert!(line.options().all(|option| option.long.is_some()), "{text}");
             }
         }
