@@ -44,6 +44,7 @@ impl fmt::Display for Side {
 
 /// Reads the schema id from a key or a value that starts with a zero byte and four more bytes. Data without a schema
 /// can look the same.
+#[cfg(feature = "schemas")]
 pub(crate) fn id_of(bytes: &[u8]) -> Option<u32> {
     let id = bytes.strip_prefix(&[0])?.first_chunk()?;
     Some(u32::from_be_bytes(*id))
