@@ -324,3 +324,33 @@ fn a_run_with_the_key_adds_the_tombstones_that_earlier_runs_have_passed() {
     let records = sides.to.succeed(r#"kt consume t --jq '"\(.key)=\(.value)"' | xargs"#);
     assert_eq!(records, "first=1 quiet=1 a=1 first=null second=1 b=1 second=null c=1\n");
 }
+
+#[test]
+fn a_copy_of_a_backup_gets_the_tombstones_of_a_later_repair() {
+    let sides = Sides::new("", "");
+    let user = &sides.from;
+    let recipient = user.keygen("key");
+    user.succeed(&format!(
+        "kt topics create t --config cleanup.policy=compact --config delete.retention.ms=0 && \
+         printf 'gone:1\\nquiet:1\\n' | kt produce t -K : && kt backup create b --encrypt-to {recipient}"
+    ));
+    user.succeed(
+        "printf 'a:1\\ngone:\\n' | kt produce t -K : --null '' && kt broker-ctl compact t && \
+         echo b:1 | kt produce t -K : && kt broker-ctl compact t",
+    );
+    user.fail("kt backup create b", "may have removed tombstones");
+
+    let copy = "kt copy --from ./b --to ./copy --identity key";
+    let early_restore = "kt backup restore b --identity key --to there --rename early";
+    let restore = "kt backup restore copy --identity key --to there";
+    user.succeed(&format!("{copy} && {early_restore} --accept revived-keys"));
+    user.fail(restore, "revived-keys");
+
+    user.succeed("echo c:1 | kt produce t -K : && kt backup create b --identity key");
+    user.fail(early_restore, "the target keeps 1 key");
+    user.warn(copy, "tombstones of 1 key");
+    user.succeed(&format!("kt backup verify copy --identity key && {restore}"));
+
+    let records = sides.to.succeed(r#"kt consume t --jq '"\(.key)=\(.value)"' | xargs"#);
+    assert_eq!(records, "gone=1 quiet=1 a=1 gone=null b=1 c=1\n");
+}

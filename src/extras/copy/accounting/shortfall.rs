@@ -118,6 +118,11 @@ pub enum Shortfall {
     )]
     RevivedKeys(TopicPartition),
     #[error(
+        "partition {0} was copied while the backup may have lacked tombstones, and the keys cannot be compared, so the \
+         target may keep deleted keys; copy the topic to a new topic or a new backup"
+    )]
+    CopiedBeforeRepair(TopicPartition),
+    #[error(
         "partition {0} of the target has deleted its oldest restored records, which cannot be put before the newer \
          ones; restore the topic under another name with --rename, or delete it in the target first"
     )]

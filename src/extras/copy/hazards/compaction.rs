@@ -142,7 +142,7 @@ fn check_missed_tombstones(read_plan: &ReadPlan) -> Result {
 
     let mut partitions = Vec::new();
     for range in &read_plan.to_read.ranges {
-        if !range.offsets.is_empty() && read_plan.to_read.accounts[&range.partition].may_lack_tombstones {
+        if !range.offsets.is_empty() && read_plan.source_may_lack_tombstones(range.partition) {
             partitions.push(range.partition.named(&read_plan.topics));
         }
     }

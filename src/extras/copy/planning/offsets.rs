@@ -419,7 +419,9 @@ impl ReadPlan {
             for lost in stored.lost.within(&(from..i64::MAX)).iter() {
                 account.lost.insert(lost);
             }
-            account.may_lack_tombstones = stored.may_lack_tombstones;
+
+            // A repair of the source does not clear the flag, because its tombstones may lie before the resume point.
+            account.may_lack_tombstones |= stored.may_lack_tombstones;
         }
 
         // Leading records that the target already has are not read, except for the last one. The account keeps that

@@ -6,6 +6,8 @@
 //! A backup then gets a tombstone for it, at one of the holes. Any hole will do, because the key has no later record. If
 //! the new offsets have too few holes, an earlier run has passed them, and the files that have them are rewritten. A
 //! target cluster is not changed, because its own producers may be using the key, so the run reports it.
+//!
+//! A copy of a backup may have passed the holes that the backup has since filled. Its keys are then compared, too.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -20,9 +22,9 @@ use crate::accounting::ranges::Ranges;
 use crate::accounting::shortfall::Shortfall;
 use crate::cluster::survey;
 use crate::compare::digests::{Digest, Log};
-use crate::error::{Error, Result};
+use crate::error::{Error, Result, refused};
 use crate::transfer::sink::{OffsetRange, SourcePartition};
-use crate::transfer::source::FetchedBatches;
+use crate::transfer::source::{FetchedBatches, Kind};
 
 /// The number of keys that are held in memory at once. With more, both logs are read once for each slice of the hashes.
 const MAX_KEYS: usize = 900_000;
@@ -206,9 +208,23 @@ impl ReadPlan {
         Some((self.began_ms - since_ms) as f64 / tombstone_ms.max(1) as f64)
     }
 
+    /// Whether the source is a backup that may have missed tombstones of this partition.
+    pub fn source_may_lack_tombstones(&self, partition: SourcePartition) -> bool {
+        match &self.source.0 {
+            Kind::Backup(backup) => backup.account(partition.named(&self.topics)).may_lack_tombstones,
+            Kind::Cluster(_) => false,
+        }
+    }
+
     async fn partitions_at_risk(&self) -> Result<BTreeSet<SourcePartition>> {
         if self.source.admin().is_none() {
-            return Ok(BTreeSet::new());
+            let mut repaired = BTreeSet::new();
+            for (&partition, account) in &self.to_read.accounts {
+                if account.may_lack_tombstones && !self.source_may_lack_tombstones(partition) {
+                    repaired.insert(partition);
+                }
+            }
+            return Ok(repaired);
         }
 
         let mut at_risk = BTreeSet::new();
@@ -244,6 +260,9 @@ impl ReadPlan {
         let account = to_read.accounts.entry(partition).or_default();
 
         match finding {
+            Finding::Unknown if self.source.admin().is_none() => {
+                to_read.gaps.push(Shortfall::CopiedBeforeRepair(name));
+            }
             Finding::Unknown if account.may_lack_tombstones => {
                 tell(&format!(
                     "warning: an earlier run may have missed tombstones of partition {name}"
@@ -287,6 +306,7 @@ impl ReadPlan {
     }
 
     /// Returns the offset of the last record of each key that has a value in `target`, and no record in the source.
+    /// If the source is a backup, it has a tombstone for such a key instead.
     async fn keys_only_in(&self, target: &Log<'_>) -> Result<Vec<i64>> {
         let partition = target.range.partition;
         let hash_of = |digest: &Digest| {
@@ -302,6 +322,11 @@ impl ReadPlan {
         while let Some(first_hash) = next_hash {
             let (mut by_hash, last_hash) = live_keys(target, first_hash, hash_of).await?;
             next_hash = last_hash.checked_add(1);
+
+            if self.source.admin().is_none() {
+                last_offsets.extend(self.keys_with_passed_tombstones(partition, &by_hash, hash_of).await?);
+                continue;
+            }
 
             let mut start = partition.offsets(&self.topics).start;
             for _ in 0..CATCH_UP_ROUNDS {
@@ -331,6 +356,46 @@ impl ReadPlan {
             last_offsets.extend(by_hash.into_values());
         }
         Ok(last_offsets)
+    }
+
+    /// Returns the offsets of those `live_keys` whose last record in the source is a tombstone before the resume point.
+    async fn keys_with_passed_tombstones(
+        &self,
+        partition: SourcePartition,
+        live_keys: &HashMap<u64, i64>,
+        hash_of: impl Fn(&Digest) -> u64,
+    ) -> Result<Vec<i64>> {
+        let offsets = partition.offsets(&self.topics);
+        let to_read = self.to_read.ranges.iter().find(|range| range.partition == partition);
+        let resume_at = to_read.map_or(offsets.end, |range| range.offsets.start);
+
+        let source_log = Log {
+            source: &self.source,
+            topics: &self.topics,
+            range: OffsetRange { partition, offsets },
+            shaper: None,
+        };
+        let mut digests = source_log.open_tolerantly()?;
+        let mut deleted = BTreeSet::new();
+
+        while let Some(digest) = digests.next().await? {
+            let Some(&last_offset) = live_keys.get(&hash_of(&digest)) else {
+                continue;
+            };
+
+            if digest.is_tombstone && digest.offset < resume_at {
+                deleted.insert(last_offset);
+            } else {
+                deleted.remove(&last_offset);
+            }
+        }
+
+        if let Some(damage) = digests.damage.first() {
+            return Err(refused(format!(
+                "cannot look for the tombstones that the copy has missed: {damage}"
+            )));
+        }
+        Ok(deleted.into_iter().collect())
     }
 }
 
