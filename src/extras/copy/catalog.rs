@@ -85,6 +85,10 @@ pub(crate) struct Usage {
     /// The compatibility level that applies to each subject, if the source tells it.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub levels: BTreeMap<String, String>,
+    /// The schemas that only fit keys or values of eight bytes, which may be numbers, each after those that it
+    /// references. They are never registered, and only show whether an id means the same in the target.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub doubtful_schemas: Vec<Schema>,
 }
 
 /// The schemas of one topic.
@@ -138,7 +142,16 @@ impl Catalog {
         self.update_retired(&latest);
         self.usage.ids.extend(latest.usage.ids);
         self.usage.levels.extend(latest.usage.levels);
+        self.add_doubtful_schemas(latest.usage.doubtful_schemas);
         Ok(())
+    }
+
+    pub(crate) fn add_doubtful_schemas(&mut self, schemas: Vec<Schema>) {
+        for schema in schemas {
+            if !self.usage.doubtful_schemas.contains(&schema) {
+                self.usage.doubtful_schemas.push(schema);
+            }
+        }
     }
 
     /// Fails if the catalog has another schema under the same id.

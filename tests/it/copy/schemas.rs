@@ -156,9 +156,11 @@ fn a_subject_named_after_its_record_goes_along_and_numbers_stay_numbers() {
     shop.sides
         .from
         .succeed(r"printf '\0\0\0\0\1\4ab:\0\0\0\0\1\2x\n' | kt produce t -K :");
+    let doubt = "a key of topic t is a number, or has schema id 1";
+    shop.sides.from.fail(&shop.copy, doubt);
     shop.sides
         .from
-        .warn(&shop.copy, "a key of topic t is a number, or has schema id 1");
+        .warn(&format!("{} --accept wrong-schema-id", shop.copy), doubt);
     assert_eq!(shop.read("t"), "{\"n\":\"x\"}\n");
     assert_eq!(
         shop.sides.to.run("kt consume t -f %k").stdout,
@@ -203,11 +205,27 @@ fn long_values_that_look_like_a_schema_id_stay_as_they_are() {
         ));
     }
 
-    user.succeed(&shop.copy);
-    user.succeed(&format!("kt backup create b t --from-registry {from}"));
-    user.succeed(&format!("kt backup restore b --to there --rename u --to-registry {to}"));
+    user.succeed(&format!(
+        "kt backup create b t --from-registry {from} && kt copy --from ./b --to ./c"
+    ));
 
-    for topic in ["t", "u"] {
+    // Id 1 is another schema in the target's registry.
+    let restore = |place: &str| format!("kt backup restore {place} --to there --rename {place} --to-registry {to}");
+    for (topic, command) in [("t", shop.copy.clone()), ("b", restore("b")), ("c", restore("c"))] {
+        user.fail(&command, "--accept wrong-schema-id");
+        let topics = shop.sides.to.succeed("kt topics list");
+        assert!(!topics.lines().any(|name| name == topic));
+
+        user.succeed(&format!("{command} --accept wrong-schema-id"));
+    }
+
+    // Nothing is refused if the id keeps its meaning, or if the bytes are no record of its schema.
+    user.succeed(&format!(
+        "kt backup restore b --to there --rename same --to-registry {from}"
+    ));
+    user.succeed(&format!("{} --rename invalid --partition 0 --offset 1", shop.copy));
+
+    for topic in ["t", "b", "c", "same"] {
         let values = shop.sides.to.run(&format!("kt consume {topic} -f %s")).stdout;
         assert_eq!(values, [0, 0, 0, 0, 1, 130, 130, 2, 0, 0, 0, 0, 1, 2, 3, 4]);
     }

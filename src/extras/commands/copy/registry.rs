@@ -148,7 +148,16 @@ impl Registries {
             return Ok(());
         }
 
-        job.check_schema_ids(self.origin().is_some()).await.map_err(copy_failed)
+        job.check_schema_ids(self.origin().is_some())
+            .await
+            .map_err(copy_failed)?;
+
+        if let Some((target, _)) = &self.to {
+            job.check_doubtful_ids(self.origin().as_ref(), target)
+                .await
+                .map_err(copy_failed)?;
+        }
+        Ok(())
     }
 
     /// Whether records get the ids of the target's registry.

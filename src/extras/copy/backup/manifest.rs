@@ -27,7 +27,7 @@ use crate::inventory::{Topic, TopicDetails};
 
 /// The newest format version. The checksum is computed from the parsed types, so an older kt that drops an unknown
 /// field would see a mismatch. A new field therefore needs a new version.
-const VERSION: u64 = 5;
+const VERSION: u64 = 6;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Manifest {
@@ -230,8 +230,10 @@ impl StoredTopic {
             || self.directory.is_some()
             || self.partitions.iter().any(|partition| partition.source_start.is_some());
 
-        if needs_version_5 {
+        if !details.usage.doubtful_schemas.is_empty() {
             VERSION
+        } else if needs_version_5 {
+            5
         } else if needs_version_4 {
             4
         } else if !details.offset_metadata.is_empty() {

@@ -55,6 +55,24 @@ impl Catalog {
         Ok(true)
     }
 
+    /// Notes the schema of an id that was found in eight bytes, without making it one that the topic needs.
+    pub(super) fn add_doubtful_id(&mut self, origin: &Origin<'_>, id: u32, topic_subject: &str) -> Result {
+        let Some(schema) = origin.text(id, topic_subject)? else {
+            return Ok(());
+        };
+        let version = Version {
+            subject: topic_subject.to_owned(),
+            version: 0,
+            id,
+            schema,
+        };
+
+        let mut found = Self::default();
+        found.add_with_references(origin, version, 0)?;
+        self.add_doubtful_schemas(found.schemas);
+        Ok(())
+    }
+
     /// Adds the compatibility levels of the subjects that have none yet.
     pub(super) fn add_levels(&mut self, origin: &Origin<'_>) {
         let subjects: BTreeSet<_> = self.schemas.iter().map(|schema| &schema.subject).collect();

@@ -8,23 +8,28 @@
 //! its keys or values, all that start this way are taken to have a schema id. Without a subject, such bytes could also
 //! be a plain number. Then the source's registry must know the id, and the remaining bytes must decode with its schema.
 //! A serialized long, such as 00 00 00 00 07 00 00 02, can pass that test by chance, so eight bytes never prove an id.
+//! Such an id is *doubtful*. The bytes stay as they are, which is refused unless the id means the same in the target.
 
 use std::cell::RefCell;
 use std::collections::{HashMap, HashSet};
+use std::sync::Arc;
 
+use kt_formats::boxed;
 use kt_formats::record::Record;
 use kt_ops::harm::{Consent, Harm, HarmId};
 use kt_ops::plan::{Edit, Gate};
-use kt_schemas::client::Client;
-use kt_schemas::framing::{KEY_HEADER, VALUE_HEADER};
+use kt_schemas::Schema;
+use kt_schemas::client::{Client, ClientError};
+use kt_schemas::framing::{KEY_HEADER, SchemaId, VALUE_HEADER};
 use kt_schemas::record::{Dialect, Framed};
 
 use super::origin::Origin;
-use super::register::{Mode, Registrar, TargetVersions};
+use super::register::{Mode, Registrar, TargetVersions, parse};
 use super::subject_of;
 use crate::catalog::{Catalog, SchemaTranslator, Side, id_of};
 use crate::error::Result;
 use crate::inventory::Topic;
+use crate::planning::job::Job;
 use crate::transfer::source::Source;
 
 /// Java's `LongSerializer` writes this many bytes, and most of its numbers begin with a zero byte.
@@ -91,6 +96,8 @@ struct TopicSchemas {
     target_versions: TargetVersions,
     /// The state for keys and for values, indexed by [`Side`].
     sides: [SideState; 2],
+    /// The doubtful schemas that a backup has stored with the topic, by their ids.
+    stored_doubtful: HashMap<u32, Arc<Schema>>,
     /// Whether any record has got a different id.
     has_translated: bool,
 }
@@ -104,8 +111,8 @@ struct SideState {
     ids: HashMap<u32, u32>,
     /// The ids for which the source's registry has no schema.
     unknown_ids: HashSet<u32>,
-    /// The ids that were left as they are in eight bytes, which may be a number.
-    doubtful_ids: HashSet<u32>,
+    /// The ids that were left as they are in eight bytes, which may be a number, with the source's schemas.
+    doubtful_ids: HashMap<u32, Arc<Schema>>,
     has_warned: bool,
 }
 
@@ -116,14 +123,51 @@ impl TopicSchemas {
             catalog.add_levels(origin);
         }
 
+        let doubtful = &catalog.usage.doubtful_schemas;
+        let mut stored_doubtful = HashMap::new();
+        for (index, schema) in doubtful.iter().enumerate() {
+            if let Some(parsed) = parse(doubtful, index) {
+                stored_doubtful.insert(schema.id, Arc::new(parsed));
+            }
+        }
+
         Self {
             name,
+            stored_doubtful,
             copy_name: copy_name.to_owned(),
             catalog,
             target_versions: TargetVersions::new(),
             sides: Default::default(),
             has_translated: false,
         }
+    }
+
+    fn has_subject(&self) -> bool {
+        self.sides.iter().any(|state| state.has_subject)
+    }
+
+    /// Whether a doubtful id has the source's `schema` in the target's registry. `None` if it has no schema there.
+    fn is_same_in_target(&self, target: &Client, side: Side, id: u32, schema: &Schema) -> Result<Option<bool>> {
+        let subject = subject_of(&self.copy_name, side);
+        let in_target = ClientError::if_found(target.schema_of(&SchemaId::Id(id), Some(&subject)))?;
+
+        Ok(in_target.map(|in_target| in_target.normalized() == schema.normalized()))
+    }
+
+    fn doubtful_id_harm(&self, side: Side, id: u32) -> Harm {
+        Harm::new(
+            HarmId::WRONG_SCHEMA_ID,
+            format!(
+                "a {side} of topic {} is a number, or has schema id {id}, which is not that schema's id in the \
+                 target's registry",
+                self.name
+            ),
+            format!(
+                "if it is no number, register its schema as subject {} in the source's registry, and copy or back up \
+                 the topic again",
+                subject_of(&self.name, side)
+            ),
+        )
     }
 
     /// Updates the id mappings from the catalog. A schema that is not registered in the target keeps its id.
@@ -239,7 +283,7 @@ impl<'a> SchemaCopier<'a> {
             if target_id == id {
                 return Ok(None);
             }
-            if topic.sides[side as usize].doubtful_ids.remove(&id) {
+            if topic.sides[side as usize].doubtful_ids.remove(&id).is_some() {
                 self.route.consent.permit(Harm::new(
                     HarmId::WRONG_SCHEMA_ID,
                     format!("its {side} has schema id {id}, which earlier ones have kept as if they were numbers"),
@@ -274,21 +318,23 @@ impl<'a> SchemaCopier<'a> {
         let state = &mut topic.sides[side as usize];
         let subject = subject_of(&topic.name, side);
 
-        // Without an origin, the catalog already has all schemas that can be found.
-        let Some(origin) = &self.route.from else {
-            return Ok(false);
-        };
         // This fails for the id 0, which no registry assigns.
         let Some(framed) = Framed::read(bytes, None) else {
             return Ok(false);
         };
-        if state.unknown_ids.contains(&id) || state.unknown_ids.len() >= MAX_UNKNOWN_IDS {
+        let stored = topic.stored_doubtful.get(&id).cloned();
+        let is_unknown = state.unknown_ids.contains(&id) || state.unknown_ids.len() >= MAX_UNKNOWN_IDS;
+        if is_unknown && stored.is_none() {
             return Ok(false);
         }
 
         // Without a subject, the bytes may only look as if they had a schema id, so they must decode with the schema.
         if !state.has_subject {
-            let Some(schema) = origin.schema(id, &subject)? else {
+            let schema = match &self.route.from {
+                Some(origin) if stored.is_none() => origin.schema(id, &subject)?,
+                _ => stored,
+            };
+            let Some(schema) = schema else {
                 state.unknown_ids.insert(id);
                 return Ok(false);
             };
@@ -300,12 +346,15 @@ impl<'a> SchemaCopier<'a> {
             }
 
             if bytes.len() == LONG_BYTES {
-                state.doubtful_ids.insert(id);
-                self.warn_once(topic, side, &format!("is a number, or has schema id {id}"));
+                self.keep_doubtful_id(topic, side, id, schema)?;
                 return Ok(false);
             }
         }
 
+        // Without an origin, the catalog already has all schemas that can be found.
+        let Some(origin) = &self.route.from else {
+            return Ok(false);
+        };
         if !topic.catalog.add_id(origin, id, &subject)? {
             state.unknown_ids.insert(id);
             return Ok(false);
@@ -314,6 +363,33 @@ impl<'a> SchemaCopier<'a> {
         topic.catalog.add_levels(origin);
         self.register_new_schemas(topic)?;
         Ok(true)
+    }
+
+    /// Leaves eight bytes as they are, although they are a valid record of the source's `schema`.
+    fn keep_doubtful_id(&self, topic: &mut TopicSchemas, side: Side, id: u32, schema: Arc<Schema>) -> Result {
+        if topic.sides[side as usize].doubtful_ids.contains_key(&id) {
+            return Ok(());
+        }
+
+        // If the topic's other side has a subject, its producers name subjects after the topic, so this is a number.
+        if !topic.has_subject() {
+            if let Some(target) = self.route.to
+                && topic.is_same_in_target(target, side, id, &schema)? != Some(true)
+            {
+                self.route.consent.permit(topic.doubtful_id_harm(side, id))?;
+            }
+
+            // A backup stores the schema, so that its restore can make the same check.
+            if let Some(origin) = &self.route.from {
+                topic
+                    .catalog
+                    .add_doubtful_id(origin, id, &subject_of(&topic.name, side))?;
+            }
+        }
+
+        topic.sides[side as usize].doubtful_ids.insert(id, schema);
+        self.warn_once(topic, side, &format!("is a number, or has schema id {id}"));
+        Ok(())
     }
 
     /// Warns at most once about the keys of a topic, and once about its values.
@@ -328,6 +404,80 @@ impl<'a> SchemaCopier<'a> {
             "warning: a {side} of topic {} {problem}; such records are copied as they are, and no schema is copied",
             topic.name
         ));
+    }
+}
+
+impl Job {
+    /// Refuses doubtful schema ids before anything is written. It reads the first records of each partition, and all
+    /// records of a topic in which a backup has found such ids. The copy itself checks the others.
+    ///
+    /// # Errors
+    /// Records could be misread with the `target` registry, or one of the sides does not respond.
+    #[boxed(?Send)]
+    pub async fn check_doubtful_ids(&self, origin: Option<&Origin<'_>>, target: &Client) -> Result {
+        let read_plan = &self.read_plan;
+        if !read_plan.options.checks(HarmId::WRONG_SCHEMA_ID) {
+            return Ok(());
+        }
+
+        // Without a target, this copier only collects the ids.
+        let route = Route {
+            from: origin.cloned(),
+            to: None,
+            gate: None,
+            consent: Consent::default(),
+            is_dry_run: true,
+            keeps_unknown_ids: true,
+            tell: |_| {},
+            announce: |_| {},
+        };
+        let copier = SchemaCopier::new(route, &read_plan.source, &read_plan.topics, self.names())?;
+
+        let mut ranges = Vec::new();
+        for (range, sample) in read_plan.to_read.ranges.iter().zip(read_plan.samples()) {
+            let topic = copier.topics[range.partition.topic].borrow();
+            if topic.has_subject() {
+                continue;
+            }
+
+            if !topic.stored_doubtful.is_empty() {
+                ranges.push(range.clone());
+            } else if origin.is_some() {
+                ranges.push(sample);
+            }
+        }
+        if ranges.is_empty() {
+            return Ok(());
+        }
+
+        let mut result = Ok(None);
+        read_plan
+            .visit(&ranges, |partition, record| {
+                for side in Side::BOTH {
+                    if result.is_ok() {
+                        result = copier.translate(&mut copier.topics[partition.topic].borrow_mut(), side, record);
+                    }
+                }
+            })
+            .await?;
+        result?;
+
+        let topics: Vec<_> = copier.topics.into_iter().map(RefCell::into_inner).collect();
+        let schemas = topics.iter().flat_map(|topic| &topic.catalog.schemas);
+        let copied_ids: HashSet<_> = schemas.map(|schema| schema.id).collect();
+
+        for topic in &topics {
+            for side in Side::BOTH {
+                for (&id, schema) in &topic.sides[side as usize].doubtful_ids {
+                    // An id that is free in the target may still go to the same schema, if this copy registers it.
+                    let is_same = topic.is_same_in_target(target, side, id, schema)?;
+                    if !is_same.unwrap_or(copied_ids.contains(&id)) {
+                        read_plan.options.permit(topic.doubtful_id_harm(side, id))?;
+                    }
+                }
+            }
+        }
+        Ok(())
     }
 }
 
