@@ -40,10 +40,10 @@ fn every_command_takes_the_shared_options_before_and_after_its_name() {
 
         for (_, options) in RULES.iter().filter(|(idea, _)| has(idea)) {
             for text in [format!("{options} {name}"), format!("{name} {options}")] {
-                let line = read(&text);
+                // With --help, a noun needs no verb.
+                let line = read(&format!("{text} --help"));
 
-                // A noun that has only these options lists.
-                assert_eq!(line.path()[..bare.path().len()], bare.path(), "{text}");
+                assert_eq!(line.path(), bare.path(), "{text}");
                 assert!(line.options().all(|option| option.long.is_some()), "{text}");
             }
         }

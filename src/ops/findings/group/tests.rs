@@ -571,7 +571,7 @@ fn the_commit_of_a_tool_is_no_progress() {
 #[test]
 fn a_group_in_a_crash_loop_is_in_error() {
     let case = observed(&[[50, 0, 0]])
-        .with_commits(&[(8, 50), (9, 55), (10, 60)])
+        .with_commits(&[(5, -900), (10, -200)])
         .with_runs(&[70, 72, 74, 76, 78, 80, 82, 84, 99], 300_000);
 
     let reason = "ERR: rebalancing again and again without progress";
