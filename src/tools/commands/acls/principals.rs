@@ -1,4 +1,4 @@
-//! Runs the removal of all ACLs of a principal, and catches a command line that only looks like it.
+//! Runs the removal of all ACLs of a principal.
 
 use kt_client::admin::{AclBinding, AclResourceType, Admin};
 use kt_frame::cluster::Session;
