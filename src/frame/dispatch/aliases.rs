@@ -104,8 +104,8 @@ pub(super) fn add_to_verbs(noun: Command) -> Command {
     }
 
     noun.mut_subcommands(|verb| {
-        let own = aliases.iter().filter(|(owner, _)| *owner == verb.get_name());
-        let spellings: Vec<_> = own.map(|(_, spelling)| *spelling).collect();
+        let of_verb = aliases.iter().filter(|(owner, _)| *owner == verb.get_name());
+        let spellings: Vec<_> = of_verb.map(|(_, spelling)| *spelling).collect();
 
         verb.aliases(spellings)
     })

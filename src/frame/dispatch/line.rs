@@ -223,7 +223,8 @@ pub fn take_options_of_frame(ui: &mut Ui, line: &mut Line) -> CliResult {
         let long = opts::as_connection_option(option.long.as_deref()?)?;
         Some(Token::option(long, option.value.clone()))
     };
-    ui.connection_options = tokens::join(&Vec::from_iter(line.options().filter_map(for_any_command)));
+    let connection: Vec<_> = line.options().filter_map(for_any_command).collect();
+    ui.connection_options = tokens::join(&connection);
 
     line.replace_options(|line, option| {
         match (option.long.as_deref(), &option.value) {

@@ -178,15 +178,15 @@ fn nearest_options(line: &Line, spelling: &str) -> Vec<String> {
 }
 
 fn in_other_commands(spelling: &str) -> Option<String> {
+    // A letter stands for too many things.
+    if spelling.len() <= 2 {
+        return None;
+    }
+
     let root = tree::sorted(tree::all());
     let mut owners = Vec::new();
 
-    // A letter stands for too many things.
-    for node in root
-        .get_subcommands()
-        .filter(|_| spelling.len() > 2)
-        .sorted_by_key(|node| node.get_display_order())
-    {
+    for node in root.get_subcommands().sorted_by_key(|node| node.get_display_order()) {
         let verb = node.get_subcommands().find(|verb| has_option(verb, spelling));
 
         if has_option(node, spelling) {
