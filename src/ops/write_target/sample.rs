@@ -1,6 +1,6 @@
 //! Reads a few records of a topic, which show how its producers write.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::{ControlFlow, Range};
 use std::time::Duration;
 
@@ -10,7 +10,9 @@ use kt_formats::check::Truth;
 use kt_formats::record::Record;
 
 use super::Target;
-use crate::records::{LeaderTimeouts, OwnedRecord, Partitions, Selection, last};
+use super::key_layout::KeySample;
+use crate::records::last::{self, Wanted};
+use crate::records::{self, LeaderTimeouts, OwnedRecord, Partitions, Reader, Selection, Span, Times};
 
 const SAMPLED_RECORDS: usize = 10;
 const SAMPLE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -20,6 +22,8 @@ const READ: i32 = 1 << 3;
 const MAX_PARTITIONS: usize = 16;
 /// At each end of a partition. The markers of transactions take offsets too.
 const OFFSETS_AT_END: i64 = 8;
+/// At each end of a partition, for the layout of its keys.
+const KEYS_AT_END: usize = 32;
 /// A broker sends the first batch even if it is larger.
 const FETCH_BYTES: &str = "65536";
 
@@ -107,6 +111,45 @@ impl Target {
         }
     }
 
+    /// Returns keys from both ends of the first partitions, and the number of all partitions.
+    pub(super) async fn read_keys_at_ends(&mut self) -> Option<(KeySample, usize)> {
+        tokio::time::timeout(SAMPLE_TIMEOUT, self.find_keys_at_ends())
+            .await
+            .ok()?
+    }
+
+    async fn find_keys_at_ends(&mut self) -> Option<(KeySample, usize)> {
+        let admin = self.admin().await?;
+        let found = Partitions::with(&admin, &self.props, &self.topic, LeaderTimeouts::default()).await;
+        let mut partitions = found.ok()?;
+        partitions.set("max.partition.fetch.bytes", FETCH_BYTES);
+
+        let (mut spans, gaps) = records::Range::ALL.spans(&mut partitions).await.ok()?;
+        let count = spans.len();
+        if !gaps.is_empty() {
+            return None;
+        }
+
+        // Added partitions come last, so the first ones have the keys from before that.
+        spans.retain(|span| span.end > Some(span.start));
+        spans.sort_by_key(|span| span.partition.partition);
+        spans.truncate(MAX_PARTITIONS);
+        partitions.retain(|number| spans.iter().any(|span| span.partition.partition == number));
+
+        let selection = Selection::default();
+        let wanted = Wanted::PerPartition(KEYS_AT_END);
+        let (oldest, newest) = tokio::join!(
+            oldest_keys(partitions.clone(), spans.clone()),
+            last::find_in(partitions, spans, wanted, Times::ALL, &selection)
+        );
+
+        let mut keys = oldest?;
+        for record in newest.ok()?.records {
+            record.with(|record| keys.add(record.received.partition, record.received.key));
+        }
+        Some((keys, count))
+    }
+
     /// `None` if they cannot be read. Only the first call asks the cluster.
     pub(super) async fn last_records(&mut self) -> Option<&[OwnedRecord]> {
         if !self.is_sampled {
@@ -140,6 +183,38 @@ impl Target {
 
         Some(found.ok()?.records)
     }
+}
+
+/// Compaction leaves holes, so this reads on until each partition has shown a record.
+async fn oldest_keys(partitions: Partitions, spans: Vec<Span>) -> Option<KeySample> {
+    let mut keys = KeySample::default();
+    let mut unseen = BTreeSet::from_iter(spans.iter().map(|span| span.partition.partition));
+
+    let has_end = true;
+    let mut reader = Reader::of_spans(partitions, spans, has_end).ok()?;
+
+    while !unseen.is_empty() {
+        let chunk = match reader.next().await.ok()? {
+            records::Event::Records(chunk) if unseen.contains(&chunk.partition().partition) => chunk,
+            records::Event::Records(_) | records::Event::Missing(_) => continue,
+            records::Event::End => break,
+        };
+
+        let partition = chunk.partition().partition;
+        let enough = keys.len() + KEYS_AT_END;
+        let visited = chunk.visit_raw(&mut |record| {
+            unseen.remove(&partition);
+            keys.add(partition, record.key);
+
+            if keys.len() < enough {
+                ControlFlow::Continue(())
+            } else {
+                ControlFlow::Break(())
+            }
+        });
+        visited.ok()?;
+    }
+    Some(keys)
 }
 
 fn assignments(extents: &Extents, part: impl Fn(&Range<i64>) -> Range<i64>) -> Vec<Assignment> {
