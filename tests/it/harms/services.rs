@@ -217,6 +217,10 @@ fn an_expectation_with_a_mistyped_field_fails() {
     for filter in [
         "value.stauts=failed",
         "value.ship.cty=Bonn",
+        "value.city=Bonn",
+        "value.ship.status=failed",
+        "key.status=failed",
+        r#".city == "Bonn""#,
         "header.Trace=1",
         r#".ship.city == "Bonn" and .statuss == "failed""#,
     ] {
@@ -226,9 +230,15 @@ fn an_expectation_with_a_mistyped_field_fails() {
         user.succeed(&format!("{line} --accept unmatched-guard"));
     }
     user.fail("kt expect t --filter 'value.stauts!=failed'", "Did you mean status?");
+    user.fail(
+        "kt expect t --none --filter value.city=Bonn",
+        "Did you mean value.ship.city?",
+    );
 
     for filter in [
         "value.error=1",
+        "value.error.city=Bonn",
+        r#".ship | .city == "Kiel""#,
         "value.note=1",
         "value.status=paid",
         r#".status == "a.stauts""#,
@@ -236,4 +246,22 @@ fn an_expectation_with_a_mistyped_field_fails() {
         user.succeed(&format!("kt expect t --none --filter '{filter}'"));
     }
     user.succeed("kt expect empty --none --filter value.stauts=failed");
+}
+
+#[test]
+fn apply_counts_no_offsets_that_compaction_has_emptied_and_keeps_an_omitted_policy() {
+    let (user, _broker) = User::with_broker("");
+    user.succeed(
+        "kt topics create c --config cleanup.policy=compact && printf 'a:1\\na:2\\na:3\\n' | kt produce c -K : && \
+         kt broker-ctl compact c",
+    );
+    let file = "apiVersion: kafka.strimzi.io/v1\nkind: KafkaTopic\nmetadata:\n  name: c\nspec:\n  partitions: 1\n  \
+                config:\n    retention.ms: 2592000000\n";
+
+    user.write("c.yaml", file);
+    user.fail("kt apply c.yaml --dry-run", "omits the cleanup.policy of topic c");
+
+    user.write("c.yaml", format!("{file}    cleanup.policy: delete\n"));
+    let output = user.succeed("kt apply c.yaml --dry-run 2>&1");
+    assert!(!output.contains("loses"), "{output}");
 }

@@ -225,7 +225,7 @@ impl Judge {
     }
 
     pub(super) fn check_field_names(&self) -> Result {
-        match self.tally.field_names.misspelled() {
+        match self.tally.field_names.mistake() {
             Some(harm) => Ok(self.tally.wanted.consent.permit(harm)?),
             None => Ok(()),
         }
