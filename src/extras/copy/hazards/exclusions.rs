@@ -1,7 +1,8 @@
 //! Notices an `--exclude` that lets a topic pass which it was clearly meant to stop.
 //!
 //! An exclusion is one regular expression. It is a harm if it would match a copied topic as a list, as a glob, as a
-//! search, or without a typo. One that simply matches nothing is fine, because its topics may not exist yet.
+//! search for a word, or without a typo. The same holds for each of its alternatives. One that simply matches
+//! nothing is fine, because its topics may not exist yet.
 
 use kt_java::regex::JavaRegex;
 use kt_ops::harm::{Harm, HarmId};
@@ -18,35 +19,73 @@ const SHORTEST_MISTYPED_WORD: usize = 5;
 /// `topics` are those that the exclusions have let pass.
 pub(crate) async fn check(source: &Source, topics: &[Topic], options: &Options) -> Result {
     for pattern in &options.exclusions {
-        let refuse = |name: &str, safe_way: String| {
-            let effect = format!("--exclude '{pattern}' does not match topic {name}, which would be copied");
-            options.permit(Harm::new(HarmId::UNMATCHED_GUARD, effect, safe_way))
-        };
-        let names = || topics.iter().map(|topic| topic.name.as_str());
-        let as_search = regex_of_search(pattern);
-
-        if let Some(name) = names().find(|name| matches_as_list(pattern, name)) {
-            refuse(name, "give each pattern its own --exclude".to_owned())?;
-        } else if let Some(name) = names().find(|name| matches_as_glob(pattern, name)) {
-            let regex = regex_of_glob(pattern);
-            refuse(
-                name,
-                format!("it takes a regular expression, so write --exclude '{regex}'"),
-            )?;
-        } else if let Some(name) = names().find(|name| matches_but_for_typo(pattern, name)) {
-            if matches_no_topic(source, pattern).await? {
-                refuse(name, format!("did you mean '{name}'?"))?;
+        for alternative in alternatives(pattern) {
+            if let Some((name, safe_way)) = find_missed(source, topics, pattern, alternative).await? {
+                let effect = format!("--exclude '{pattern}' does not match topic {name}, which would be copied");
+                options.permit(Harm::new(HarmId::UNMATCHED_GUARD, effect, safe_way))?;
             }
-        } else if let Some(name) = names().find(|name| matches(&as_search, name))
-            && matches_no_topic(source, pattern).await?
-        {
-            refuse(
-                name,
-                format!("it must match the whole name, so write --exclude '{as_search}'"),
-            )?;
         }
     }
     Ok(())
+}
+
+/// Returns a topic that `part` of a pattern was meant to match, and how to correct that.
+async fn find_missed<'a>(
+    source: &Source,
+    topics: &'a [Topic],
+    pattern: &str,
+    part: &str,
+) -> Result<Option<(&'a str, String)>> {
+    let names = || topics.iter().map(|topic| topic.name.as_str());
+    let corrected = |regex: String| {
+        if part == pattern {
+            format!("write --exclude '{regex}'")
+        } else {
+            format!("write '{regex}' in place of '{part}'")
+        }
+    };
+
+    if let Some(name) = names().find(|name| matches_as_list(part, name)) {
+        return Ok(Some((name, "give each pattern its own --exclude".to_owned())));
+    }
+    if let Some(name) = names().find(|name| matches_as_glob(part, name)) {
+        let safe_way = format!("it takes a regular expression, so {}", corrected(regex_of_glob(part)));
+        return Ok(Some((name, safe_way)));
+    }
+
+    let missed = if let Some(name) = names().find(|name| matches_but_for_typo(part, name)) {
+        (name, format!("did you mean '{name}'?"))
+    } else if let Some(name) = names().find(|name| matches_as_search(part, name)) {
+        let safe_way = format!("it must match the whole name, so {}", corrected(widened(part, name)));
+        (name, safe_way)
+    } else {
+        return Ok(None);
+    };
+    Ok(matches_no_topic(source, part).await?.then_some(missed))
+}
+
+/// Splits `a|b` and `(a|b)` into `a` and `b`.
+fn alternatives(pattern: &str) -> Vec<&str> {
+    let unwrapped = pattern.strip_prefix('(').and_then(|rest| rest.strip_suffix(')'));
+    let unwrapped = unwrapped.map(|inner| inner.trim_start_matches("?:"));
+    let inner = unwrapped
+        .filter(|inner| JavaRegex::new(inner).is_ok())
+        .unwrap_or(pattern);
+
+    // A bar within a group or a class has no valid expression before it.
+    let mut parts = Vec::new();
+    let mut start = 0;
+    for (bar, _) in inner.match_indices('|') {
+        let part = &inner[start..bar];
+        if !part.ends_with('\\') && JavaRegex::new(part).is_ok() {
+            parts.push(part);
+            start = bar + 1;
+        }
+    }
+    parts.push(&inner[start..]);
+
+    parts.retain(|part| !part.is_empty());
+    parts
 }
 
 /// Two topics may well have similar names, of which only one is excluded.
@@ -56,20 +95,33 @@ async fn matches_no_topic(source: &Source, pattern: &str) -> Result<bool> {
     Ok(!all_topics.iter().any(|name| matches(pattern, name)))
 }
 
-/// Matches the whole of each name in which `grep` would find the pattern. Slashes around it are dropped.
-fn regex_of_search(pattern: &str) -> String {
-    let mut regex = pattern.trim_matches('/').to_owned();
+/// Whether the pattern finds a word of the name, or its plural: `user` in `eu.users`, but not `test` in `contest`.
+/// Anchors and slashes show that a search was meant, and then any part of the name counts.
+fn matches_as_search(pattern: &str, name: &str) -> bool {
+    const SEPARATORS: [char; 3] = ['.', '_', '-'];
 
-    if regex.contains('|') {
-        regex = format!("({regex})");
-    }
-    if !regex.starts_with('^') && !regex.starts_with(".*") {
-        regex.insert_str(0, ".*");
-    }
-    if !regex.ends_with('$') && !regex.ends_with(".*") {
-        regex.push_str(".*");
-    }
-    regex
+    let is_search = pattern.starts_with(['^', '/']) || pattern.ends_with(['$', '/']);
+    let before = if is_search || pattern.trim_start_matches('\\').starts_with(SEPARATORS) {
+        ".*"
+    } else {
+        "(.*[._-])?"
+    };
+    let after = if is_search || pattern.ends_with(SEPARATORS) {
+        ".*"
+    } else {
+        "s?([._0-9-].*)?"
+    };
+
+    matches(&format!("{before}(?:{}){after}", pattern.trim_matches('/')), name)
+}
+
+/// Adds `.*` only on the sides of the pattern on which the name needs it.
+fn widened(pattern: &str, name: &str) -> String {
+    let regex = pattern.trim_matches('/');
+
+    let narrow = [regex.to_owned(), format!("{regex}.*"), format!(".*{regex}")];
+    let narrowest = narrow.into_iter().find(|candidate| matches(candidate, name));
+    narrowest.unwrap_or_else(|| format!(".*{regex}.*"))
 }
 
 fn matches(pattern: &str, name: &str) -> bool {
@@ -88,15 +140,21 @@ fn matches_as_list(pattern: &str, name: &str) -> bool {
 }
 
 fn matches_as_glob(pattern: &str, name: &str) -> bool {
-    let is_glob = pattern
-        .chars()
-        .all(|c| c.is_ascii_alphanumeric() || "._-*?".contains(c));
-
-    is_glob && pattern.contains(['*', '?']) && matches(&regex_of_glob(pattern), name)
+    pattern.contains(['*', '?']) && matches(&regex_of_glob(pattern), name)
 }
 
 fn regex_of_glob(glob: &str) -> String {
-    glob.replace('.', r"\.").replace('*', ".*").replace('?', ".")
+    let is_plain = |c: char| c.is_ascii_alphanumeric() || "._-*?".contains(c);
+    if glob.chars().all(is_plain) {
+        return glob.replace('.', r"\.").replace('*', ".*").replace('?', ".");
+    }
+
+    // Within a regular expression, only a star after a separator or a list of words is mistaken: `(pii|hr)-*`.
+    let mut regex = glob.replace("-*", "-.*").replace("_*", "_.*").replace(r"\.*", r"\..*");
+    if regex.contains('|') {
+        regex = regex.replace(")*", ").*");
+    }
+    regex
 }
 
 fn matches_but_for_typo(pattern: &str, name: &str) -> bool {
@@ -125,7 +183,9 @@ mod tests {
     #[test]
     fn only_another_reading_or_a_typo_counts() {
         let is_meant = |pattern, name| {
-            matches_as_list(pattern, name) || matches_as_glob(pattern, name) || matches_but_for_typo(pattern, name)
+            alternatives(pattern).into_iter().any(|part| {
+                matches_as_list(part, name) || matches_as_glob(part, name) || matches_but_for_typo(part, name)
+            })
         };
 
         for pattern in [
@@ -133,6 +193,11 @@ mod tests {
             "a, pii.*",
             "a pii*",
             "pii*",
+            "a|pii*",
+            "(a|pii*)",
+            "(hr|pii)*",
+            r"(hr|pii)\.*",
+            "a|pii.crads",
             "pii.?ards",
             "PII.*",
             r"pii\.crads",
