@@ -15,6 +15,14 @@ use crate::ui::table::Shape;
 use crate::ui::{Format, OutputArgs};
 use crate::{CliError, CliResult, Ui};
 
+/// The ids of these options, for `conflicts_with_all`. For a conflict with their whole group, clap would name the group's
+/// first option instead of the one that was given.
+pub fn option_ids<A: Args>() -> Vec<clap::Id> {
+    let command = A::augment_args(clap::Command::new("options"));
+
+    command.get_arguments().map(|option| option.get_id().clone()).collect()
+}
+
 /// A command line, and what it does.
 pub(crate) type Example = (&'static str, &'static str);
 

@@ -93,7 +93,13 @@ impl RestProxy {
         let tcp = TcpListener::bind((address.host.as_str(), port))
             .await
             .map_err(no_port)?;
-        address.port = tcp.local_addr().map_err(no_port)?.port();
+
+        let bound = tcp.local_addr().map_err(no_port)?;
+        address.port = bound.port();
+        if bound.ip().is_unspecified() {
+            // Clients cannot connect to a wildcard. The server logs that it listens on all interfaces.
+            address.host = if bound.is_ipv4() { "127.0.0.1" } else { "::1" }.to_owned();
+        }
         let url = format!("{}://{address}", if options.tls.is_some() { "https" } else { "http" });
 
         let connect = options.client("");

@@ -17,12 +17,13 @@ use std::path::{Path, PathBuf};
 use kt_broker::ClusterBuilder;
 use kt_frame::args::tool::Purpose;
 use kt_frame::cluster::Session;
-use kt_frame::definition::{self, Command, Effect, Runtime, Verb};
+use kt_frame::definition::{self, Command, Effect, Runtime, Verb, option_ids};
 use kt_frame::process::{runtime, system};
 pub use kt_frame::server::client_config::ClientConfigFile;
 use kt_frame::server::environment::Environment;
 pub use kt_frame::server::options::{Args, ClusterArgs, serve_control, start};
-use kt_frame::server::services::{self, Kind, RequestedServices};
+use kt_frame::server::security::SecurityArgs;
+use kt_frame::server::services::{self, Kind, RequestedServices, ServiceArgs};
 use kt_frame::server::{self, advice};
 pub use kt_frame::server::{LogArgs, STARTED, StopCondition};
 use kt_frame::{CliError, CliResult, Ui};
@@ -104,7 +105,8 @@ pub struct RunArgs {
     /// data.
     #[arg(long, group = "background")]
     #[arg(conflicts_with_all = ["watch", "until_eof", "shared", "metrics", "port", "host", "advertise"])]
-    #[arg(conflicts_with_all = ["ClusterArgs", "SecurityArgs", "ServiceArgs", "Lifetime"])]
+    #[arg(conflicts_with_all = option_ids::<ClusterArgs>(), conflicts_with_all = option_ids::<SecurityArgs>())]
+    #[arg(conflicts_with_all = option_ids::<ServiceArgs>(), conflicts_with_all = option_ids::<Lifetime>())]
     stop: bool,
     /// The file in which --detach writes the variables of 'kt dev', as NAME=VALUE. The log is FILE.kt.log. With
     /// the npm package, call it --dotenv, because Node takes --env-file for itself.

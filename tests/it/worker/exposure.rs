@@ -67,4 +67,11 @@ fn the_services_of_kt_dev_have_the_advertised_name_and_its_worker_needs_a_login_
         $dev --sasl plain:ann:secret -- bash try.sh -Xconnect.basic.auth.user.info=ann:secret"#;
 
     assert_eq!(run_isolated(&user, script), "3\n0\nlisten on all interfaces\n3\n2\n");
+
+    let script = "kt broker --host 0.0.0.0 --rest-proxy --detach --env-file env > started 2> log
+        kt broker --stop --data-dir d 2>&1 | head -1
+        kt broker --stop --env-file env > log 2>&1
+        grep -h -o 'http://.*:8082' started env | sort -u";
+    let expected = "--stop cannot be used with --data-dir\nhttp://127.0.0.1:8082\n";
+    assert_eq!(run_isolated(&user, script), expected);
 }

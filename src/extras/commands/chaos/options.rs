@@ -27,7 +27,7 @@ pub struct Args {
     input: Vec<InputFile>,
     /// For an application that only produces: a shell command that makes one request of it with the number in
     /// $KT_CHAOS_REQUEST. If the command succeeds, a record with that number must be in the output.
-    #[arg(long, value_name = "COMMAND", conflicts_with = "SchemaArgs")]
+    #[arg(long, value_name = "COMMAND", conflicts_with_all = kt_frame::definition::option_ids::<SchemaArgs>())]
     drive: Option<String>,
     /// A topic that the application writes to. Repeatable.
     #[arg(long, value_name = "TOPIC", value_parser = kt_frame::args::names::parse)]
