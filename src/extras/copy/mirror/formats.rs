@@ -105,6 +105,13 @@ pub(super) fn heartbeat(source: &str, target: &str, time_ms: i64) -> Entry {
     Entry::new(key, value)
 }
 
+#[cfg(feature = "schemas")]
+pub(super) fn is_heartbeat(mut key: &[u8], mut value: &[u8]) -> bool {
+    let has_aliases = get_text(&mut key).is_some() && get_text(&mut key).is_some() && key.is_empty();
+
+    has_aliases && value.try_get_i16().ok() == Some(VERSION) && value.len() == size_of::<i64>()
+}
+
 /// The offset of one record in the source (upstream), and the offset of its copy in the target (downstream).
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct OffsetSync {

@@ -37,6 +37,15 @@ pub(crate) fn is_internal(topic: &str) -> bool {
     (topic.starts_with("mm2") && topic.ends_with("internal")) || alias_of_checkpoints(topic).is_some()
 }
 
+/// Whether a mirror has written the record for itself. Its binary formats can look like those with a schema id.
+#[cfg(feature = "schemas")]
+pub(crate) fn is_own_record(topic: &str, record: &kt_formats::record::Record<'_>) -> bool {
+    let key = record.key.unwrap_or_default();
+    let value = record.value.unwrap_or_default();
+
+    is_internal(topic) || (topic.ends_with(super::names::HEARTBEATS) && super::formats::is_heartbeat(key, value))
+}
+
 fn alias_of_positions(topic: &str) -> Option<&str> {
     topic.strip_prefix("mm2-offsets.")?.strip_suffix(".internal")
 }

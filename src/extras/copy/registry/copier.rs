@@ -29,6 +29,7 @@ use super::subject_of;
 use crate::catalog::{Catalog, SchemaTranslator, Side, id_of};
 use crate::error::Result;
 use crate::inventory::Topic;
+use crate::mirror::traces;
 use crate::planning::job::Job;
 use crate::transfer::source::Source;
 
@@ -263,6 +264,9 @@ impl<'a> SchemaCopier<'a> {
     /// Returns the id that a record's key or value gets in the target, or `None` if it stays as it is.
     fn translate(&self, topic: &mut TopicSchemas, side: Side, record: &Record<'_>) -> Result<Option<u32>> {
         let has_subject = topic.sides[side as usize].has_subject;
+        if !has_subject && traces::is_own_record(&topic.name, record) {
+            return Ok(None);
+        }
 
         // A GUID is the same in every registry, so it needs no warning if its schema is copied with the topic's subject.
         if let Some(is_numeric) = has_id_in_header(side, record) {

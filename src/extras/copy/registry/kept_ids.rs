@@ -15,6 +15,7 @@ use super::origin::SchemasTopic;
 use crate::SCHEMAS_TOPIC;
 use crate::catalog::Side;
 use crate::error::Result;
+use crate::mirror::traces;
 use crate::planning::job::{Job, Prepared};
 use crate::planning::read_plan::ReadPlan;
 use crate::transfer::source::Source;
@@ -88,6 +89,10 @@ async fn sample(read_plan: &ReadPlan) -> Result<BTreeMap<(usize, Side), Sample>>
 
     read_plan
         .visit(&read_plan.samples(), |partition, record| {
+            if traces::is_own_record(&read_plan.topics[partition.topic].name, record) {
+                return;
+            }
+
             for side in Side::BOTH {
                 samples.entry((partition.topic, side)).or_default().add(side, record);
             }

@@ -293,3 +293,21 @@ fn a_healthy_mirror_is_verified_while_it_works() {
     user.succeed("echo more | kt produce t");
     user.fail(verify, "records of the source are not in the target");
 }
+
+#[cfg(feature = "schemas")]
+#[test]
+fn a_backup_takes_no_record_of_a_mirror_for_one_with_a_schema() {
+    let (sides, _) = Sides::with_registries("--topic t");
+    sides.from.succeed("echo v | kt produce t");
+    sides.configure("");
+
+    let _mirror = sides.mirror();
+    for topic in ["heartbeats", "mm2-offset-syncs.b.internal"] {
+        wait_until(LIMIT, "the mirror has written its records", || {
+            sides.from.count(topic) > 0
+        });
+    }
+
+    let output = sides.from.succeed("kt backup create b 2>&1");
+    assert!(!output.contains("schema id"), "{output}");
+}
