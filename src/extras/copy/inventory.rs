@@ -1,10 +1,10 @@
 //! Describes the topics of a source: their offsets, configs, ACLs, groups and schemas. A backup's manifest stores these
 //! types.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::{Not, Range};
 
-use kt_client::admin::AccessControlEntry;
+use kt_client::admin::{AccessControlEntry, AclBinding};
 use kt_formats::TopicPartition;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
@@ -51,6 +51,8 @@ pub struct Snapshot {
     pub inventory: Inventory,
     /// In the order of the inventory's topics.
     pub(crate) details: Vec<TopicDetails>,
+    /// All ACLs of a cluster, if they are copied and can be read. A backup has those of groups and transactional ids.
+    pub(crate) acls: Option<BTreeSet<AclBinding>>,
     /// The partitions in which committed records wait behind an open transaction. The offsets of groups may count on
     /// those records, although they are beyond the ends.
     pub(crate) held_back: Vec<TopicPartition>,

@@ -45,6 +45,7 @@ pub use inventory::{Inventory, Schema, Snapshot, Topic, With};
 pub use kt_ops::progress::Watcher;
 pub use options::{Handover, NewerKeys, Options, Start};
 pub use planning::job::{Job, Target};
+pub use planning::look_ahead::DryRun;
 pub use transfer::mask::Mask;
 pub use transfer::read_loop::{Count, Ending, Summary};
 pub use transfer::source::{Cluster, Source};

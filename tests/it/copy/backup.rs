@@ -314,8 +314,9 @@ fn a_run_with_the_key_adds_the_tombstones_that_earlier_runs_have_passed() {
             "printf '{before}\\n{deleted}:\\n' | kt produce t -K : --null '' && kt broker-ctl compact t && \
              echo {after} | kt produce t -K : && kt broker-ctl compact t"
         ));
-        user.run("kt backup create b");
+        user.fail("kt backup create b", "may have removed tombstones");
     }
+    user.fail("kt backup create b", "may have removed tombstones");
     user.fail("kt backup verify b --identity key", "may have missed tombstones");
 
     user.warn("kt backup create b --identity key", "tombstones of 2 keys");
@@ -347,10 +348,26 @@ fn a_copy_of_a_backup_gets_the_tombstones_of_a_later_repair() {
     user.fail(restore, "revived-keys");
 
     user.succeed("echo c:1 | kt produce t -K : && kt backup create b --identity key");
-    user.fail(early_restore, "the target keeps 1 key");
+    user.warn(early_restore, "the target gets the tombstones");
+    user.succeed(early_restore);
+    let records = sides
+        .to
+        .succeed(r#"kt consume early --jq '"\(.key)=\(.value)"' | xargs"#);
+    assert_eq!(records, "gone=1 quiet=1 a=1 b=1 gone=null c=1\n");
+
     user.warn(copy, "tombstones of 1 key");
     user.succeed(&format!("kt backup verify copy --identity key && {restore}"));
 
     let records = sides.to.succeed(r#"kt consume t --jq '"\(.key)=\(.value)"' | xargs"#);
     assert_eq!(records, "gone=1 quiet=1 a=1 gone=null b=1 c=1\n");
+}
+
+#[test]
+fn a_dry_run_of_a_restore_counts_no_transaction_markers() {
+    let sides = Sides::new("--topic t", "");
+    sides
+        .from
+        .succeed("for n in 1 2; do seq 3 | kt produce t --atomic; done && kt backup create b");
+
+    assert_eq!(sides.copy("--from ./b --dry-run"), 6);
 }

@@ -103,8 +103,9 @@ pub const ROWS: &[Row] = &[
     },
     Row {
         id: "open-topic",
-        broker: "--override allow.everyone.if.no.acl.found=true",
-        setup: "echo v | kt produce t; kt acls add --topic t --allow-principal User:ann --operation Read
+        broker: "--override allow.everyone.if.no.acl.found=true --override super.users=User:nobody",
+        setup: "echo v | kt produce t; kt acls add --topic foreign --allow-principal User:ann --operation Read
+                kt acls add --topic t --allow-principal User:ANONYMOUS --allow-principal User:ann --operation All
                 kt backup create b",
         harmful: "kt copy --from ./b --rename u",
         has_dry_run: true,
@@ -151,6 +152,15 @@ pub const ROWS: &[Row] = &[
         has_dry_run: true,
         state: "find . -name manifest.json",
         healthy: "kt backup create other --exclude 'pii.*' --exclude 'tmp*'",
+    },
+    Row {
+        id: "unmatched-guard",
+        broker: "--topic contest:1 --topic pii-cards:1",
+        setup: "true",
+        harmful: "kt backup create b --exclude 'a|pii-*'",
+        has_dry_run: true,
+        state: "find . -name manifest.json",
+        healthy: "kt backup create other --exclude 'a|pii-.*' --exclude test",
     },
     Row {
         id: "unmatched-guard",

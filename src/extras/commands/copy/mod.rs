@@ -184,7 +184,7 @@ pub static COPIED: Shape = Shape {
         table::text("target", "its name in the target"),
         table::number(
             "records",
-            "records that this run has written; in a dry run, the offsets to read",
+            "records that this run has written; in a dry run, those to write, or the offsets if it reads only a sample",
         ),
         table::number("bytes", "their size as written, null in a dry run"),
     ],

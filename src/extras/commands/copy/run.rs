@@ -138,13 +138,14 @@ impl<'a> Run<'a> {
         let mut planned = self.plan(ui, state.clone(), None).await?;
         let offsets = planned.job.offsets();
         if self.args.dry_run {
-            for (row, offsets) in self.rows.values_mut().zip(offsets) {
-                (row.records, row.bytes) = (offsets, None);
-            }
             let dry_run = planned.job.dry_run(planned.translator.as_deref(), &progress::tell);
-            let gaps = ui.waiting("reading the records", dry_run).await.map_err(copy_failed)?;
+            let dry_run = ui.waiting("reading the records", dry_run).await.map_err(copy_failed)?;
+            for (row, records) in self.rows.values_mut().zip(dry_run.records) {
+                (row.records, row.bytes) = (records, None);
+            }
+
             self.print(ui)?;
-            return edits::fail_with(self.problems(&gaps), "dry run: the copy would be incomplete");
+            return edits::fail_with(self.problems(&dry_run.gaps), "dry run: the copy would be incomplete");
         }
 
         let mut signal = ShutdownSignal::listen()?;

@@ -137,10 +137,15 @@ async fn run(ui: &mut Ui, _: &Session, line: Line) -> CliResult {
     };
     let mut props = properties_file::read(ui.dialect(), &options.file)?;
     props.override_with(&kt_frame::cluster::route::properties(&ui.common)?);
-    let config = Config::new(&props, &options.targets).map_err(|e| CliError::Failed {
+    let mut config = Config::new(&props, &options.targets).map_err(|e| CliError::Failed {
         message: format!("{}: {}", options.file, e.text()),
         script_exit: CONFIG_EXIT,
     })?;
+    for flow in &mut config.flows {
+        // A question would hold up all flows.
+        flow.consent = ui.consent().asking(None);
+    }
+
     LogArgs::default().install()?;
     if !config.ignored.is_empty() {
         tracing::warn!(

@@ -103,7 +103,7 @@ pub enum Shortfall {
     #[error(
         "partition {0} was not read within its delete.retention.ms, so compaction may have removed tombstones, and \
          the target may keep deleted keys; a later run compares the keys if it can read the target, for which an \
-         encrypted backup needs --identity"
+         encrypted backup needs --identity. Masked keys cannot be compared, and need a new topic or a new backup"
     )]
     UncheckedTombstones(TopicPartition),
     #[error(

@@ -6,12 +6,13 @@
 //!
 //! The serde names and the order of the fields are a stored format, because the checksum covers the serialized form.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 use std::hash::{DefaultHasher, Hasher};
 use std::ops::Range;
 
 use bytes::Bytes;
+use kt_client::admin::AclBinding;
 use kt_formats::TopicPartition;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -27,7 +28,7 @@ use crate::inventory::{Topic, TopicDetails};
 
 /// The newest format version. The checksum is computed from the parsed types, so an older kt that drops an unknown
 /// field would see a mismatch. A new field therefore needs a new version.
-const VERSION: u64 = 6;
+const VERSION: u64 = 7;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Manifest {
@@ -43,6 +44,9 @@ pub(super) struct Manifest {
     pub packing: Packing,
     /// The topics, by their names in the backup.
     pub topics: BTreeMap<String, StoredTopic>,
+    /// The ACLs of groups and transactional ids that concern the topics' clients.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub client_acls: BTreeSet<AclBinding>,
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -160,6 +164,10 @@ impl Manifest {
 
     /// The oldest format version that has all the fields in use, so that earlier releases can restore most backups.
     fn version(&self) -> u64 {
+        if !self.client_acls.is_empty() {
+            return VERSION;
+        }
+
         self.topics.values().map(StoredTopic::version).max().unwrap_or(2)
     }
 
@@ -176,6 +184,8 @@ impl Manifest {
             }
             hasher.write(&serde_json::to_vec(&stored)?);
         }
+
+        hasher.write(&serde_json::to_vec(&self.client_acls)?);
         Ok(hasher.finish())
     }
 
@@ -231,7 +241,7 @@ impl StoredTopic {
             || self.partitions.iter().any(|partition| partition.source_start.is_some());
 
         if !details.usage.doubtful_schemas.is_empty() {
-            VERSION
+            6
         } else if needs_version_5 {
             5
         } else if needs_version_4 {

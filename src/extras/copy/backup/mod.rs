@@ -13,6 +13,7 @@
 //!    out, `unlisted` cleans up after interrupted runs, and `write` adds the records.
 //! 4. `read` reads the records back, and `care` describes, checks and prunes a backup.
 
+mod acls;
 mod care;
 mod claim;
 mod manifest;

@@ -444,6 +444,13 @@ fn record_plan(manifest: &mut Manifest, names: &[String], read_plan: &ReadPlan) 
             .update(topic, details)?;
     }
 
+    if let Some(acls) = &read_plan.acls {
+        if read_plan.source.admin().is_some() {
+            manifest.update_acls_of_others(acls, names);
+        }
+        manifest.set_client_acls(acls, topics, &read_plan.facts);
+    }
+
     for range in &read_plan.to_read.ranges {
         let stored = manifest.topics.entry(names[range.partition.topic].clone()).or_default();
         let index = range.partition.number as usize;

@@ -4,13 +4,14 @@
 //! questions from the manifest, and `Backup::read` streams the batches from background threads. They arrive as
 //! `FetchedBatches`, like those of a cluster, so a copy treats both kinds of source alike.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::fmt;
 use std::ops::Range;
 use std::path::PathBuf;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use kt_client::admin::AclBinding;
 use kt_formats::TopicPartition;
 use kt_ops::records::Span;
 use parking_lot::Mutex;
@@ -93,6 +94,11 @@ impl Backup {
     /// The keys to which its new files are encrypted.
     pub(crate) fn recipients(&self) -> &[Recipient] {
         &self.manifest.packing.recipients
+    }
+
+    /// The ACLs of groups and transactional ids.
+    pub(crate) fn client_acls(&self) -> &BTreeSet<AclBinding> {
+        &self.manifest.client_acls
     }
 
     pub fn topics(&self) -> Vec<String> {

@@ -8,6 +8,7 @@
 //! uploaded concurrently. A checkpoint uploads all parts first, and only then replaces the manifest. So the stored
 //! manifest never lists a record that is not stored.
 
+use std::collections::BTreeSet;
 use std::collections::{HashMap, HashSet, VecDeque};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -16,6 +17,7 @@ use bytes::Bytes;
 use futures_util::StreamExt;
 use futures_util::future::BoxFuture;
 use futures_util::stream::FuturesUnordered;
+use kt_client::admin::AclBinding;
 use kt_formats::TopicPartition;
 use kt_formats::record::{Batch, NO_PRODUCER_EPOCH, NO_PRODUCER_ID, NO_SEQUENCE, batch};
 
@@ -181,6 +183,13 @@ impl Writer {
                 stored.details.inherited_configs.clone_from(&details.inherited_configs);
             }
         }
+    }
+
+    /// Puts the source's current ACLs into the next manifest. `acls` are all that it has.
+    pub fn note_acls(&mut self, acls: &BTreeSet<AclBinding>, topics: &[Topic], details: &[TopicDetails]) {
+        // Any of the run's own topics may have been deleted since it began, so none is exempt.
+        self.manifest.update_acls_of_others(acls, &[]);
+        self.manifest.set_client_acls(acls, topics, details);
     }
 
     /// Notes the offset before which a compacted topic of the source has deleted its records.

@@ -9,12 +9,15 @@
 //! 4. [`relatives`] finds the ledgers of other copies between the same topics.
 //! 5. [`history`] combines all those ledgers. They determine which records to skip, and where groups resume.
 //! 6. [`prepare`] checks the target, and creates its topics and ACLs. [`configs`] decides their replicas and configs,
-//!    and [`access`] their ACLs.
+//!    and [`access`] their ACLs, with the help of [`acls`], [`client_acls`] and [`exposure`].
 //! 7. [`mod@write`] produces the records.
 //! 8. [`groups`] translates committed offsets, and [`groups_only`] does that without copying records.
 
 mod access;
+pub(crate) mod acls;
+pub(crate) mod client_acls;
 pub(crate) mod configs;
+pub(crate) mod exposure;
 pub(crate) mod groups;
 mod groups_only;
 mod history;

@@ -11,8 +11,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use kt_client::admin::{
-    AclBinding, AclOperation, Admin, ConfigEntry, ConfigResource, NewPartitions, NewTopic, ResourceType,
-    TopicDescription,
+    AclOperation, Admin, ConfigEntry, ConfigResource, IsolationLevel, NewPartitions, NewTopic, OffsetSpec,
+    ResourceType, TopicDescription,
 };
 use kt_client::producer::{self, Producer};
 use kt_client::{ApiError, wording};
@@ -25,7 +25,8 @@ use kt_ops::write_target::Limits;
 use tokio::time::Instant;
 
 use super::Writer;
-use super::access::{Acls, TargetAccess};
+use super::access::{NewAcls, TargetAccess};
+use super::acls::Acls;
 use super::configs::{self, ConfigPlan, Configs, DEFAULT_MAX_BYTES, Rejection, Settings, TargetTopic};
 use super::groups::{Remarks, Translation};
 use super::history::{self, History};
@@ -51,7 +52,7 @@ pub(crate) struct Prepared {
     existing_topics: Vec<Option<TopicDescription>>,
     /// The configs of those that exist.
     existing_configs: Vec<Result<Vec<ConfigEntry>, ApiError>>,
-    new_acls: Vec<AclBinding>,
+    new_acls: NewAcls,
     /// The changes to the target, which [`Prepared::start`] applies.
     plans: Plans,
     /// The permissive configs for existing topics. The copy reverts them itself, so they stay out of the journal.
@@ -102,7 +103,7 @@ fn check_existing_topic(topic: &Topic, target: &TopicDescription, may_grow: bool
     Ok(())
 }
 
-fn fail_on_rejection(outcomes: &[Outcome]) -> Result {
+pub(super) fn fail_on_rejection(outcomes: &[Outcome]) -> Result {
     for outcome in outcomes {
         if let Some(e) = &outcome.error {
             let resource = &outcome.edit.thing;
@@ -359,7 +360,7 @@ impl Prepared {
         self.plans.push(changes.new_topics);
         self.plans.push(changes.new_partitions);
         self.plans.push(changes.configs);
-        self.plans.push(AddAcls::all(self.new_acls.clone()));
+        self.plans.push(AddAcls::all(self.new_acls.from_source.clone()));
         self.plans.read(admin).await;
         fail_on_rejection(&self.plans.dry_run(admin).await)?;
 
@@ -396,7 +397,7 @@ impl Prepared {
     }
 
     pub fn edits(&self) -> Vec<Edit> {
-        self.plans.edits()
+        [self.new_acls.placeholders.edits(), self.plans.edits()].concat()
     }
 
     /// Whether the user is not known to lack AlterConfigs on a topic.
@@ -463,6 +464,7 @@ impl Prepared {
         let is_complete = |(topic, copy): (&Topic, &Topic)| copy.partitions.len() >= topic.partitions.len();
         let had_all_partitions = topics.iter().zip(&self.history.target_topics).all(is_complete);
 
+        self.new_acls.placeholders.add(&self.cluster.admin).await?;
         fail_on_rejection(&self.plans.apply(&self.cluster.admin).await)?;
         fail_on_rejection(&self.temporary_configs.apply(&Gate::bypass(&self.cluster.admin)).await)?;
 
@@ -486,13 +488,42 @@ impl Prepared {
         survey::copies(&self.cluster.admin, &self.names, &described).await
     }
 
+    /// Writes tombstones, and moves the ends of `target_topics` past them. The ledger has no entry for them, because
+    /// their place in the source lies before what it has recorded.
+    async fn delete_revived_keys(&self, to_read: &OffsetsToRead, target_topics: &mut [Topic]) -> Result {
+        let admin = &self.cluster.admin;
+        let mut producer = Producer::start(admin.clone(), producer::Options::default()).await?;
+
+        for (partition, revived) in &to_read.revived_keys {
+            let name = partition.named(target_topics);
+            for batch in revived.batches() {
+                producer.push(&name, batch);
+            }
+            for outcome in producer.flush().await {
+                outcome.result?;
+            }
+
+            let ends = survey::offsets(
+                admin,
+                [name.clone()],
+                OffsetSpec::Latest,
+                IsolationLevel::ReadUncommitted,
+            );
+            target_topics[partition.topic].partitions[partition.number as usize].end = ends.await?[&name];
+        }
+        Ok(())
+    }
+
     /// Changes the target as planned, records the start of the run in the ledger, and starts the producer.
     pub async fn start(mut self, topics: &[Topic], to_read: &OffsetsToRead) -> Result<Writer> {
         // The ledger must know the real configs before they are replaced.
         self.history.defer_configs(&self.deferred)?;
         self.history.ledger.rewrite()?;
 
-        let target_topics = self.apply_plans(topics).await?;
+        let mut target_topics = self.apply_plans(topics).await?;
+        if !to_read.revived_keys.is_empty() {
+            self.delete_revived_keys(to_read, &mut target_topics).await?;
+        }
         self.history.begin(topics, target_topics, to_read, &self.deferred)?;
 
         let producer = Producer::start(self.cluster.admin.clone(), producer::Options::default()).await?;

@@ -21,7 +21,7 @@ use kt_ops::lag::Visibility;
 pub(crate) use kt_ops::storage::{describe_new, offsets};
 
 use super::configs::{LOG_APPEND_TIME, MIN_ISR, TIMESTAMP_TYPE, cleanup_configs};
-use super::{access, open_transactions};
+use super::open_transactions;
 use crate::error::{Error, Result, refused};
 use crate::inventory::{Cleanup, Groups, Inventory, Snapshot, Topic, TopicDetails, With};
 use crate::transfer::source::{Cluster, Source, offsets_of};
@@ -212,8 +212,10 @@ pub(crate) async fn snapshot(cluster: &Cluster, request: Request<'_>, notify: &d
     }
 
     let (mut topics, mut details) = describe_topics(admin, request.names, request.with).await?;
+    let mut all_acls = None;
     if request.with.acls || request.with.all {
-        access::read(admin, &mut topics, &mut details, request.with.acls).await?;
+        let acls = super::acls::read(admin, &mut topics, &mut details, request.with.acls).await?;
+        all_acls = acls.into_known();
     }
 
     let without_configs = topics.iter().filter(|topic| topic.configs.is_none());
@@ -282,6 +284,7 @@ pub(crate) async fn snapshot(cluster: &Cluster, request: Request<'_>, notify: &d
     Ok(Snapshot {
         inventory: Inventory { origin, topics },
         details,
+        acls: all_acls,
         held_back,
         denied_groups,
     })

@@ -6,6 +6,7 @@ use kt_client::admin::{Admin, ResourceType};
 
 use super::Comparison;
 use crate::cluster::configs::{MAX_BYTES, RETENTIONS, is_never_copied, restricts_writes, retention_limit};
+use crate::cluster::exposure::is_placeholder;
 use crate::cluster::survey;
 use crate::error::Result;
 use crate::inventory::Topic;
@@ -188,7 +189,10 @@ pub(super) async fn differences(
             (source_acls, target_acls, "target"),
             (target_acls, source_acls, "source"),
         ] {
-            for acl in acls.iter().filter(|acl| !other_acls.contains(acl)) {
+            for acl in acls
+                .iter()
+                .filter(|acl| !other_acls.contains(acl) && !is_placeholder(acl))
+            {
                 failures.push(format!(
                     "the {other_side} lacks the ACL {:?} {:?} for {}",
                     acl.permission, acl.operation, acl.principal

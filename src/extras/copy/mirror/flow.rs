@@ -147,6 +147,7 @@ impl RunningFlow<'_> {
 
         loop {
             let mut survey = TopicSurvey::new(flow, &self.context.source, &self.context.target);
+            survey.is_first = errors_are_fatal;
             let previous_topics = self.topics.borrow().clone();
 
             // `take` returns whether a timer is due, and restarts it if so. The refresh timer only wakes this loop, so

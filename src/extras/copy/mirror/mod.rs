@@ -17,9 +17,10 @@
 //! 4. `trail` maps source offsets to target offsets. `checkpoints` and `search` use it to translate group offsets.
 //! 5. `hosted`, `share` and `rewritten` run a flow as a connector in a Kafka Connect worker.
 //!
-//! The others are helpers: `formats` and `internal` for the internal topics, `heartbeats`, `trouble` for warnings, and
-//! `due` for timers.
+//! The others are helpers: `access` for the ACLs of new topics, `formats` and `internal` for the internal topics,
+//! `heartbeats`, `trouble` for warnings, and `due` for timers.
 
+mod access;
 mod checkpoints;
 mod config;
 mod due;

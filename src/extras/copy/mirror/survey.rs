@@ -65,6 +65,8 @@ pub(super) struct TopicSurvey<'a> {
     pub target: &'a Admin,
     /// A message for each topic or config change that was skipped.
     pub problems: Vec<String>,
+    /// Whether the flow is still starting, so that an error ends it.
+    pub is_first: bool,
 }
 
 /// A topic of the source, and its copy in the target if that exists.
@@ -95,7 +97,8 @@ pub(super) async fn list(flow: &Flow) -> Result<Vec<Listed>> {
 
     let mut survey = TopicSurvey::new(flow, &source, &target);
     let names = survey.list_names().await?;
-    let pairs = survey.describe_pairs(&names).await?;
+    let mut pairs = survey.describe_pairs(&names).await?;
+    survey.plan_protections(&mut pairs).await?;
 
     let is_offsets_topic_missing = flow.offsets.topic().dry_run(&target).await?;
     if !is_offsets_topic_missing {
@@ -128,6 +131,7 @@ impl<'a> TopicSurvey<'a> {
             source,
             target,
             problems: Vec::new(),
+            is_first: true,
         }
     }
 
@@ -303,7 +307,12 @@ impl<'a> TopicSurvey<'a> {
     ///
     /// It skips the configs of a topic that is in `already_synced` with the same topic ids.
     pub async fn prepare(&mut self, names: &[String], already_synced: &[MirroredTopic]) -> Result<Vec<MirroredTopic>> {
-        let pairs = self.describe_pairs(names).await?;
+        let mut pairs = self.describe_pairs(names).await?;
+
+        let protections = self.plan_protections(&mut pairs).await?;
+        protections.placeholders.add(self.target).await?;
+        self.create_acls(&protections.acls).await?;
+
         let topics = self.create_missing(pairs).await?;
 
         // A *limit* is the `max.message.bytes` of a copy. It is known for the topics whose configs are already synced.
@@ -618,6 +627,10 @@ impl<'a> TopicSurvey<'a> {
             missing.retain(|acl| !in_target.contains(acl));
         }
 
+        self.create_acls(&missing).await
+    }
+
+    async fn create_acls(&self, missing: &[AclBinding]) -> Result {
         for acls in missing.chunks(ACLS_PER_REQUEST) {
             for (_, result) in self.target.create_acls(acls).await? {
                 result?;
@@ -627,7 +640,7 @@ impl<'a> TopicSurvey<'a> {
     }
 
     /// Translates a literal ACL of a mirrored topic into the ACL of its copy. No ACL allows writing to a copy.
-    fn acl_for_copy(&self, mut acl: AclBinding) -> Option<AclBinding> {
+    pub fn acl_for_copy(&self, mut acl: AclBinding) -> Option<AclBinding> {
         let flow = self.flow;
         let pattern = &mut acl.pattern;
 

@@ -254,6 +254,7 @@ impl Job {
             source,
             topics: snapshot.inventory.topics,
             facts: snapshot.details,
+            acls: snapshot.acls,
             held_back: snapshot.held_back,
             options,
             to_read,

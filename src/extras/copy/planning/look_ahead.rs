@@ -31,6 +31,15 @@ use crate::transfer::source::Step;
 /// How many offsets of each partition are read by the checks that only take a sample.
 pub(crate) const SAMPLE: i64 = 1000;
 
+/// What a copy would do.
+#[derive(Debug)]
+pub struct DryRun {
+    /// For each topic, the number of records to write. If only a sample was read, it is the number of offsets.
+    pub records: Vec<i64>,
+    /// What the copy would lack.
+    pub gaps: Vec<Shortfall>,
+}
+
 impl Job {
     pub(crate) async fn look_ahead(&mut self, tell: &dyn Fn(&str)) -> Result {
         self.read_plan.check_sizes_and_masks().await?;
@@ -44,7 +53,7 @@ impl Job {
         Ok(())
     }
 
-    /// Completes a dry run, and returns what the copy would lack.
+    /// Completes a dry run.
     ///
     /// It reads all records if any one of them could stop the copy, and otherwise a sample. It also translates the
     /// offsets of groups, without committing them.
@@ -55,10 +64,11 @@ impl Job {
         mut self,
         translator: Option<&'a dyn SchemaTranslator>,
         tell: &'a dyn Fn(&str),
-    ) -> LocalBoxFuture<'a, Result<Vec<Shortfall>>> {
+    ) -> LocalBoxFuture<'a, Result<DryRun>> {
         async move {
             self.review().await?;
 
+            let mut records = self.offsets();
             let Self { read_plan, target, .. } = self;
             let options = &read_plan.options;
             let mut gaps = read_plan.to_read.gaps.clone();
@@ -68,6 +78,7 @@ impl Job {
             // Any one record could fail a mask, a filter or the translation of its schema, or be damaged in a backup.
             let reads_all = has_rules || translator.is_some() || is_from_backup;
             let ranges = if reads_all {
+                records.fill(0);
                 read_plan.to_read.ranges.clone()
             } else {
                 read_plan.samples()
@@ -82,6 +93,10 @@ impl Job {
                         let mut mask_hits = vec![false; options.masks.len()];
                         let pieces = shapers[topic].shape(&fetched, &mut mask_hits)?;
 
+                        if reads_all {
+                            let runs = pieces.iter().flat_map(|piece| &piece.runs);
+                            records[topic] += runs.map(|offsets| offsets.end - offsets.start).sum::<i64>();
+                        }
                         if matches!(&target, Prepared::Cluster(target) if target.needs_keys(topic)) {
                             check_keys(&fetched.partition, &pieces)?;
                         }
@@ -102,7 +117,7 @@ impl Job {
                 remarks.warnings.iter().for_each(|line| tell(line));
                 gaps.extend(remarks.gaps.into_iter().map(Shortfall::Groups));
             }
-            Ok(gaps)
+            Ok(DryRun { records, gaps })
         }
         .boxed_local()
     }

@@ -3,8 +3,9 @@
 //! Topics are identified by their index in [`ReadPlan::topics`]. A partition's [`Account`] is what earlier runs have
 //! stored about it, such as the offsets that were lost.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
+use kt_client::admin::AclBinding;
 use kt_formats::TopicPartition;
 
 use crate::accounting::account::Account;
@@ -25,6 +26,8 @@ pub(crate) struct ReadPlan {
     pub topics: Vec<Topic>,
     /// Further details of each topic, such as its cleanup policy.
     pub facts: Vec<TopicDetails>,
+    /// See [`crate::Snapshot::acls`].
+    pub acls: Option<BTreeSet<AclBinding>>,
     /// See [`crate::Snapshot::held_back`].
     pub held_back: Vec<TopicPartition>,
     pub options: Options,
@@ -83,6 +86,8 @@ pub(crate) struct OffsetsToRead {
     pub are_masks_checked: bool,
     /// The tombstones that a backup has missed, and gets in this run.
     pub missed_tombstones: HashMap<SourcePartition, MissedTombstones>,
+    /// The keys that an earlier restore has brought back, and that this one deletes before it adds records.
+    pub revived_keys: HashMap<SourcePartition, MissedTombstones>,
 }
 
 /// The records of a partition that the target already has, through other copies between the same topics.

@@ -7,7 +7,9 @@
 //! the new offsets have too few holes, an earlier run has passed them, and the files that have them are rewritten. A
 //! target cluster is not changed, because its own producers may be using the key, so the run reports it.
 //!
-//! A copy of a backup may have passed the holes that the backup has since filled. Its keys are then compared, too.
+//! A copy or a restore of a backup may have passed the holes that the backup has since filled. Its keys are then
+//! compared, too. Here the tombstones are real, so a target cluster also gets them, for each key whose last record there
+//! is a restored one.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -32,7 +34,7 @@ const MAX_KEYS: usize = 900_000;
 /// a newer one beyond the end that the scan began with.
 const CATCH_UP_ROUNDS: usize = 3;
 
-/// The tombstones that a partition of a backup still needs.
+/// The tombstones that a partition of the target still needs.
 #[derive(Clone, Debug)]
 pub(crate) struct MissedTombstones {
     /// In the order of their last records.
@@ -107,6 +109,19 @@ impl MissedTombstones {
         Ok(Some(by_offset.into_values().collect()))
     }
 
+    /// The tombstones, for a producer.
+    pub fn batches(&self) -> impl Iterator<Item = Bytes> {
+        const KEYS_PER_BATCH: usize = 100;
+
+        self.keys.chunks(KEYS_PER_BATCH).map(|keys| {
+            let mut builder = builder_at(0);
+            for key in keys {
+                builder.append(self.timestamp, Some(key), None);
+            }
+            builder.build()
+        })
+    }
+
     fn next_batch(&mut self, offset: i64) -> Option<Bytes> {
         let key = self.keys.pop()?;
 
@@ -130,6 +145,8 @@ enum Finding {
     /// So many deleted keys are in a target cluster.
     InCluster(usize),
     InBackup(Vec<Vec<u8>>),
+    /// A restore has brought these keys back, and the backup has got their tombstones since.
+    Restored(Vec<Vec<u8>>),
 }
 
 impl Job {
@@ -151,6 +168,14 @@ impl Job {
         if read_plan.options.masks.iter().any(|mask| mask.is_key) {
             return Ok(Finding::Unknown);
         }
+
+        // The target's own records are never deleted.
+        let restored = match &mut self.target {
+            Prepared::Cluster(target) if read_plan.source.admin().is_none() => {
+                target.history.copies_from(partition, 0)?
+            }
+            _ => Ranges::default(),
+        };
 
         let stored = match &self.target {
             Prepared::Backup(target) => target.stored(),
@@ -183,6 +208,11 @@ impl Job {
         if stored.is_some() {
             last_offsets.retain(|offset| *offset >= source_start);
             return Ok(Finding::InBackup(keys_at(&target_log, last_offsets).await?));
+        }
+
+        if read_plan.source.admin().is_none() {
+            last_offsets.retain(|offset| restored.contains(*offset));
+            return Ok(Finding::Restored(keys_at(&target_log, last_offsets).await?));
         }
         if let Prepared::Cluster(target) = &mut self.target {
             let copies = target.history.copies_from(partition, source_start)?;
@@ -263,12 +293,7 @@ impl ReadPlan {
             Finding::Unknown if self.source.admin().is_none() => {
                 to_read.gaps.push(Shortfall::CopiedBeforeRepair(name));
             }
-            Finding::Unknown if account.may_lack_tombstones => {
-                tell(&format!(
-                    "warning: an earlier run may have missed tombstones of partition {name}"
-                ));
-            }
-            Finding::Unknown if is_far_too_late => {
+            Finding::Unknown if account.may_lack_tombstones || is_far_too_late => {
                 account.may_lack_tombstones = true;
                 to_read.gaps.push(Shortfall::UncheckedTombstones(name));
             }
@@ -278,6 +303,21 @@ impl ReadPlan {
                 if keys > 0 {
                     to_read.gaps.push(Shortfall::MissedTombstones { partition: name, keys });
                 }
+            }
+            Finding::Restored(keys) => {
+                account.may_lack_tombstones = false;
+                if keys.is_empty() {
+                    return;
+                }
+
+                tell(&format!(
+                    "an earlier run has restored {} that partition {name} had deleted, so the target gets the tombstones",
+                    count(keys.len(), "key")
+                ));
+                let timestamp = account.complete_ms.or(account.began_ms).unwrap_or(self.began_ms);
+                to_read
+                    .revived_keys
+                    .insert(partition, MissedTombstones { keys, timestamp });
             }
             Finding::InBackup(keys) => {
                 // The flag stays until the last of these tombstones is written.

@@ -654,6 +654,13 @@ impl<'a> ReadLoop<'a> {
         let is_current = survey::reread_configs(&admin, &mut self.topics, &mut self.topic_details).await;
         writer.note_configs(&self.topics, &self.topic_details);
 
+        // If the ACLs cannot be read now, the stored ones stay until the next attempt.
+        if self.read_plan.acls.is_some()
+            && let Ok(acls) = survey::acls(&admin).await
+        {
+            writer.note_acls(&acls, &self.topics, &self.topic_details);
+        }
+
         // What a compacted topic has deleted may be pruned.
         let compacted = SourcePartition::all(&self.topics).filter(|partition| {
             let details = &self.topic_details[partition.topic];

@@ -356,6 +356,7 @@ impl Source {
             Kind::Backup(backup) => Ok(Snapshot {
                 inventory: backup.inventory(request.names, request.with)?,
                 details: request.names.iter().map(|name| backup.facts(name)).collect(),
+                acls: (request.with.acls || request.with.all).then(|| backup.client_acls().clone()),
                 held_back: Vec::new(),
                 denied_groups: Vec::new(),
             }),

@@ -16,6 +16,7 @@ use std::time::Duration;
 use kt_client::props::Properties;
 use kt_client::{ApiError, config_def};
 use kt_formats::record::Compression;
+use kt_ops::harm::Consent;
 
 pub(super) use self::clients::Side;
 use self::keys::{Keys, Scope};
@@ -83,6 +84,8 @@ pub struct Flow {
     /// A hash of the settings that select and name the topics. All processes in a group must have the same hash.
     pub(super) topics_hash: u32,
     pub gauge: Gauge,
+    /// The harms that the user accepts.
+    pub consent: Consent,
     pub(super) source: Side,
     pub(super) target: Side,
     /// The consumer group in the target, through which the processes of the flow divide the source's partitions.
@@ -109,6 +112,8 @@ pub struct Flow {
     pub(super) refresh_topics: Interval,
     pub(super) sync_configs: Interval,
     pub(super) sync_acls: Interval,
+    /// Whether copies get the ACLs of their source, even if another task of the connector repeats the sync.
+    pub(super) copies_acls: bool,
     pub(super) emit_heartbeats: Interval,
     pub(super) emit_checkpoints: Interval,
     pub(super) sync_groups: Interval,
@@ -275,6 +280,7 @@ impl Flow {
         let target_side = Side::new(keys, &prefix, "target", target);
         let group_id = worker_keys.text("group.id", &format!("{source}-mm2"));
 
+        let sync_acls = flow_keys.interval_seconds("sync.topic.acls", true, 600)?;
         let emit_checkpoints = flow_keys.interval_seconds("emit.checkpoints", true, 60)?;
         let sync_groups = flow_keys.interval_seconds("sync.group.offsets", false, 60)?;
         if !has_syncs && sync_groups.is_some() {
@@ -291,6 +297,7 @@ impl Flow {
             links: Vec::new(),
             topics_hash,
             gauge: Gauge::default(),
+            consent: Consent::default(),
             group_id,
             is_exactly_once,
             starts_at_end,
@@ -307,7 +314,8 @@ impl Flow {
             has_syncs_in_target,
             refresh_topics: flow_keys.interval_seconds("refresh.topics", true, 600)?,
             sync_configs: flow_keys.interval_seconds("sync.topic.configs", true, 600)?,
-            sync_acls: flow_keys.interval_seconds("sync.topic.acls", true, 600)?,
+            sync_acls,
+            copies_acls: sync_acls.is_some(),
             emit_heartbeats: flow_keys.interval_seconds("emit.heartbeats", true, 1)?,
             emit_checkpoints,
             sync_groups,
