@@ -55,6 +55,8 @@ harms! {
         "lowering the replication factor of a topic that the command does not name";
     BELOW_MIN_ISR = "below-min-isr":
         "a move that leaves a partition fewer replicas than `min.insync.replicas`";
+    FEWER_RACKS = "fewer-racks":
+        "a move that spreads a partition's replicas over fewer racks, or less evenly";
     UNFINISHED_MOVES = "unfinished-moves":
         "ending while partitions still move, although `--wait` has a duration";
     USELESS_ACL = "useless-acl":
