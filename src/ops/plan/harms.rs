@@ -79,11 +79,21 @@ fn moved_keys(losses: &[Loss]) -> Option<Harm> {
 }
 
 fn unnamed_retention(edits: &[Edit], losses: &[Loss], occasion: Occasion) -> Option<Harm> {
+    // A file that names a retention has not thereby asked to end compaction.
+    let omits_policy = |loss: &Loss| {
+        let policy = edits.iter().find(|edit| {
+            matches!(&edit.thing, Resource::Config { resource, key } if resource.name == loss.topic && key == POLICY)
+        });
+        let ends_compaction = |edit: &Edit| edit.after == State::Absent && edit.before.to_string() == "compact";
+
+        occasion == Occasion::Declared && policy.is_some_and(ends_compaction)
+    };
+
     let mut unnamed = losses.iter().filter_map(|loss| {
         let cleanup = Cleanup::of(edits, loss)?;
         let is_named = matches!(new_value(edits, &loss.topic, cleanup.key), Some(State::Is(_)));
 
-        (!is_named || occasion == Occasion::Undo).then_some((loss, cleanup))
+        (!is_named || occasion == Occasion::Undo || omits_policy(loss)).then_some((loss, cleanup))
     });
     let (loss, cleanup) = unnamed.next()?;
 
@@ -95,6 +105,12 @@ fn unnamed_retention(edits: &[Edit], losses: &[Loss], occasion: Occasion) -> Opt
         "topic {} would lose up to {records} to {}, which the command does not name",
         loss.topic, cleanup.in_words
     );
+    if omits_policy(loss) {
+        effect = format!(
+            "the file omits the {POLICY} of topic {}, which would in time lose up to {records} to {}",
+            loss.topic, cleanup.in_words
+        );
+    }
     let others: Vec<_> = unnamed.filter(|(other, _)| other.topic != loss.topic).collect();
     if !others.is_empty() {
         let names: Vec<_> = others.iter().map(|(other, _)| &other.topic).collect();

@@ -270,6 +270,23 @@ async fn first_kept_offsets(admin: &Admin, report: &Report, threats: &[Threat]) 
             offsets.insert(partition, if found.offset < 0 { NOTHING_KEPT } else { found.offset });
         }
     }
+
+    // Compaction leaves offsets without records. If the first kept record is the partition's first, none is lost.
+    lookups.retain(|(partition, _)| {
+        let start = report.partition(partition).and_then(|state| state.start);
+        offsets
+            .get(partition)
+            .is_some_and(|&kept| kept != NOTHING_KEPT && Some(kept) > start)
+    });
+    for (_, spec) in &mut lookups {
+        *spec = OffsetSpec::Timestamp(0);
+    }
+
+    for (partition, first) in admin.list_offsets(&lookups, IsolationLevel::ReadUncommitted).await {
+        if first.is_ok_and(|first| offsets.get(&partition) == Some(&first.offset)) {
+            offsets.insert(partition, 0);
+        }
+    }
     offsets
 }
 
