@@ -13,7 +13,7 @@ use kt_formats::wire::ErrorCode;
 use parking_lot::Mutex;
 
 use super::settings::{flag, millis};
-use super::{Error, partition_of};
+use super::{Error, KeyPlacement};
 use crate::admin::Admin;
 use crate::error::ApiError;
 use crate::net::metadata::{Answer, Metadata, Topic, TopicScope};
@@ -34,6 +34,7 @@ pub struct Destination {
     /// The partition for records without a key. It has a leader, unless no partition has one.
     pub(super) keyless_partition: i32,
     pub(super) ignores_keys: bool,
+    key_placement: KeyPlacement,
     /// With `RoundRobinPartitioner`, how many records of this topic have got a partition.
     turn: Option<Arc<AtomicUsize>>,
 }
@@ -43,8 +44,8 @@ impl Destination {
         self.topic.leaders.len()
     }
 
-    /// Returns the `requested` partition, or else the one that Java's producer chooses for the key, or else the
-    /// partition for records without a key.
+    /// Returns the `requested` partition, or else the one that the `partitioner` chooses for the key, or else the
+    /// partition for records without a key. The default partitioner is Java's.
     ///
     /// # Errors
     /// The requested partition does not exist.
@@ -62,7 +63,10 @@ impl Destination {
         }
 
         match key {
-            Some(key) if !self.ignores_keys => Ok(i32::try_from(partition_of(key, self.partitions())).unwrap_or(0)),
+            Some(_) if !self.ignores_keys => match self.key_placement.partition(key, self.partitions()) {
+                Some(partition) => Ok(i32::try_from(partition).unwrap_or(0)),
+                None => Ok(self.keyless_partition),
+            },
             _ => Ok(self.keyless_partition),
         }
     }
@@ -81,6 +85,7 @@ struct Shared {
     admin: Admin,
     max_age: Duration,
     ignores_keys: bool,
+    key_placement: KeyPlacement,
     /// A round-robin counter, so that each new [`Destination`] sends its records without a key to the next partition.
     round_robin: AtomicUsize,
     /// With `RoundRobinPartitioner`, the counter of each topic.
@@ -104,6 +109,7 @@ impl Destinations {
                 .unwrap_or(DEFAULT_MAX_AGE)
                 .max(SHORTEST_MAX_AGE),
             ignores_keys: has_class || flag(admin, "partitioner.ignore.keys") == Some(true),
+            key_placement: KeyPlacement::of(&admin.router.config().props).unwrap_or_default(),
             round_robin: AtomicUsize::new(rand::random::<u16>().into()),
             turns: has_class.then(Mutex::default),
         }))
@@ -222,6 +228,7 @@ impl Destinations {
             keyless_partition: with_leader.unwrap_or(first),
             topic,
             ignores_keys: self.0.ignores_keys,
+            key_placement: self.0.key_placement,
         }
     }
 }

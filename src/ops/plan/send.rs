@@ -2,7 +2,7 @@
 
 use kt_client::ApiError;
 use kt_client::admin::Admin;
-use kt_client::producer::{OnRefusal, Options, Outgoing, Producer, partition_of};
+use kt_client::producer::{KeyPlacement, OnRefusal, Options, Outgoing, Producer};
 use kt_formats::TopicPartition;
 use kt_formats::boxed;
 
@@ -20,7 +20,7 @@ pub struct SendRecord {
     pub headers: Vec<(String, Option<Vec<u8>>)>,
 }
 
-/// Returns the `requested` partition. Without one, hashes the key as Java's producer does, or picks a random partition.
+/// Returns the `requested` partition. Without one, hashes the key with the client's `partitioner`, or picks a random partition.
 ///
 /// # Errors
 /// The topic or the partition does not exist.
@@ -35,10 +35,8 @@ pub async fn choose_partition(
     let (_, description) = admin.describe_topics(&names, false).await.remove(0);
     let count = description?.partitions.len().max(1);
 
-    let default_partition = match key {
-        Some(key) => partition_of(key, count),
-        None => rand::random_range(0..count),
-    };
+    let by_key = KeyPlacement::of(&admin.connect_config().props)?.partition(key, count);
+    let default_partition = by_key.unwrap_or_else(|| rand::random_range(0..count));
     let partition = requested.unwrap_or(default_partition as i32);
     if usize::try_from(partition).is_ok_and(|index| index < count) {
         return Ok(TopicPartition::new(topic, partition));
