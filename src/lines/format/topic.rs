@@ -15,10 +15,13 @@ pub fn look_for_subjects(setup: Setup<'_>, target: &mut Target) {
     let is_unspecified = |part: &Part| matches!(setup.describe(*part, Direction::Write), Ok(Description::Unspecified));
     let parts: Vec<_> = [Part::Key, Part::Value].into_iter().filter(is_unspecified).collect();
 
-    if !parts.is_empty()
-        && let Ok(Some(registry)) = setup.known_registry()
-    {
-        target.ask_registry(registry, &parts, setup.formats.registry_url.is_some());
+    if parts.is_empty() {
+        return;
+    }
+
+    match setup.known_registry() {
+        Ok(Some(registry)) => target.ask_registry(registry, &parts, setup.formats.registry_url.is_some()),
+        Ok(None) | Err(_) => target.expect_no_registry(&parts),
     }
 }
 

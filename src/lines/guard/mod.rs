@@ -8,13 +8,12 @@ mod rereadable;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use kt_ops::harm::{Consent, Harm, HarmId, Refused};
 use kt_ops::operations::Command;
 use kt_ops::records::path::Part;
-use kt_ops::write_target::{
-    EarlyRecords, Facts, Finding, Fit, KeyHomes, KeyPartitioner, Needs, Placement, Retention, Target,
-};
+use kt_ops::write_target::{Facts, Finding, Fit, KeyPartitioner, Needs, Placement, Retention, Target};
 
 use self::read_ahead::ReadAhead;
 pub use self::rereadable::Rereadable;
@@ -22,6 +21,11 @@ use crate::producer::{self, Blocks, Parser, Records, Sender, Skimmed};
 
 /// Retention deletes whole segments, and Kafka's smallest segment has this size.
 const SMALLEST_SEGMENT_BYTES: u64 = 1 << 20;
+/// A pipe that ends within this time is a load whose records are meant to stay. One that runs longer is a stream, and a
+/// topic with a size limit is meant to drop the old records of that.
+const LONGEST_LOAD: Duration = Duration::from_secs(3600);
+/// So many blocks are kept until the topic's configs arrive, and they are requested when half of them are there.
+const MAX_UNCOUNTED_BLOCKS: usize = 128;
 
 /// Why records must not be sent.
 #[derive(Debug, thiserror::Error)]
@@ -43,7 +47,7 @@ pub struct Guard {
     /// The user is asked only once about each kind.
     accepted: BTreeSet<HarmId>,
     pub prefetches_producer_id: bool,
-    /// Whether the partitioner will get keys, as far as that is known before the cluster is asked.
+    /// Whether the records have keys, as far as that is known before the cluster is asked.
     pub expects_keys: bool,
     /// With `--failed-lines`, the records for a missing partition are saved like any others that fail.
     pub saves_failures: bool,
@@ -55,15 +59,13 @@ pub struct Guard {
     is_file: bool,
     /// The size of the keys and values so far.
     bytes: u64,
-    has_sampled_keys: bool,
-    /// `None` unless the topic has keys that the partitioner would put elsewhere.
-    key_homes: Option<KeyHomes>,
+    started: Instant,
     placement: Placement,
     by_keys: Option<KeyPartitioner>,
     /// Whether `by_keys` rests on a source with one partition, which later records can disprove.
     assumes_one_partition: bool,
-    /// The records of JSON that were sent before there was a `retention`.
-    early: EarlyRecords,
+    /// The blocks that were sent before there was a `retention`.
+    uncounted: Vec<Records>,
     retention: Option<Retention>,
     /// Whether `retention` has all records of the input.
     has_previewed: bool,
@@ -83,12 +85,11 @@ impl Guard {
             file: None,
             is_file: false,
             bytes: 0,
-            has_sampled_keys: false,
-            key_homes: None,
+            started: Instant::now(),
             placement: Placement::default(),
             by_keys: None,
             assumes_one_partition: false,
-            early: EarlyRecords::default(),
+            uncounted: Vec::new(),
             retention: None,
             has_previewed: false,
         }
@@ -109,6 +110,11 @@ impl Guard {
             }
         }
         Ok(())
+    }
+
+    /// Leaves a kind of harm to a better check of the caller's.
+    pub fn skip(&mut self, id: HarmId) {
+        self.accepted.insert(id);
     }
 
     fn checks(&self, id: HarmId) -> bool {
@@ -141,8 +147,8 @@ impl Guard {
         self.target.take_findings().iter().map(Finding::line).collect()
     }
 
-    /// Call this after sending `records`, because the first one should have created a missing topic.
-    pub fn check_creation(&mut self, sender: &Sender, records: &Records) {
+    /// Call this after sending `records`. The first one should have created a missing topic.
+    pub fn check_sent(&mut self, sender: &Sender, records: Records) {
         let is_still_missing = self.is_topic_missing == Some(true) && !sender.has_found_topic();
 
         if is_still_missing && !records.is_empty() && !sender.producer.is_topic_new() {
@@ -151,12 +157,32 @@ impl Guard {
 
             self.target.report(Finding::NotCreated { topic, command });
         }
+
+        if self.retention.is_none() && !records.is_empty() && self.uncounted.len() < MAX_UNCOUNTED_BLOCKS {
+            self.uncounted.push(records);
+        }
+    }
+
+    /// Call this when the whole input has been written. Only now is it known that a pipe was no endless stream.
+    pub async fn check_end(&mut self) -> Result {
+        let is_load = self.started.elapsed() < LONGEST_LOAD;
+        if !is_load || self.bytes <= SMALLEST_SEGMENT_BYTES || !self.checks(HarmId::OVER_RETENTION) {
+            return Ok(());
+        }
+        let Some(facts) = self.target.facts().await else {
+            return Ok(());
+        };
+
+        if self.retention(facts).is_too_large() {
+            return Err(Error::Misfit(Box::new(self.target.overflow(&self.consent))));
+        }
+        Ok(())
     }
 
     /// Returns an error if the records must not be sent. It may change their partitions, and read ahead in `blocks`.
     pub async fn admit(&mut self, sender: &mut Sender, blocks: &mut Blocks, records: &mut Records) -> Result {
         if self.is_topic_missing.is_none() {
-            self.expects_keys = records.has_unplaced_keys();
+            self.expects_keys = records.has_keys();
         }
 
         let parser = blocks.parser();
@@ -166,11 +192,9 @@ impl Guard {
         }
 
         self.bytes += records.bytes();
-        let scatters_keys =
-            self.target.ignores_keys() && self.checks(HarmId::SPLIT_KEYS) && records.has_unplaced_keys();
-        let needs_facts = records.has_timestamps() || records.has_partitions() || self.is_large_file() || scatters_keys;
+        let needs_facts = records.has_timestamps() || records.has_partitions() || self.is_large_file();
 
-        if self.is_topic_missing == Some(true) && parser.is_json && !self.has_tried_creation {
+        if self.is_topic_missing == Some(true) && parser.sets_timestamps() && !self.has_tried_creation {
             self.has_tried_creation = true;
 
             let needs = self.needs(&parser, blocks, records).await?;
@@ -190,81 +214,66 @@ impl Guard {
         if needs_facts {
             self.target.request_facts().await;
         }
-        if scatters_keys {
-            let harm = self.target.check_ignored_keys().await;
-            self.permit(harm)?;
-        }
-
-        self.check_chosen_partition(&parser, records).await?;
-        self.check_partitioner(&parser, records).await?;
+        self.check_timestamp(&parser).await?;
 
         if let Some(file) = self.file.take() {
             self.check_file(&parser, &file, records).await?;
         }
-        if needs_facts || self.retention.is_some() {
-            return self.check_against_topic(&parser, blocks, records).await;
+        if needs_facts || self.is_time_to_count(&parser).await {
+            self.check_against_topic(&parser, blocks, records).await?;
         }
 
+        // The records have their final partitions only now.
+        self.check_keys(records).await?;
+        self.check_schema_ids(records).await
+    }
+
+    /// Whether to compare records that need no lookup themselves with the topic's retention.
+    async fn is_time_to_count(&mut self, parser: &Parser) -> bool {
         // Less than a segment cannot be too much, but it counts once more follows.
-        if parser.is_json && self.early.bytes() <= SMALLEST_SEGMENT_BYTES {
-            self.early.add(records.outlines());
-            records.is_counted = true;
-        }
-
-        // A stream of text never waits for the topic's configs.
-        if self.bytes > SMALLEST_SEGMENT_BYTES {
+        let is_large = self.bytes > SMALLEST_SEGMENT_BYTES;
+        if is_large || self.uncounted.len() >= MAX_UNCOUNTED_BLOCKS / 2 {
             self.target.request_facts().await;
         }
-        if self.target.has_facts() || self.early.bytes() > SMALLEST_SEGMENT_BYTES {
-            self.check_against_topic(&parser, blocks, records).await?;
+
+        // A stream of text goes on while the topic's configs are looked up.
+        self.target.has_facts() || (is_large && parser.is_json) || self.uncounted.len() >= MAX_UNCOUNTED_BLOCKS
+    }
+
+    async fn check_timestamp(&mut self, parser: &Parser) -> Result {
+        if parser.fixed.timestamp.is_some()
+            && let Some(facts) = self.target.facts().await
+            && facts.limits.has_append_time
+        {
+            let topic = self.target.topic().to_owned();
+            return Err(Error::Misfit(Box::new(Finding::ReplacedTimestamp { topic })));
         }
         Ok(())
     }
 
-    async fn check_chosen_partition(&mut self, parser: &Parser, records: &Records) -> Result {
-        let Some(partition) = parser.fixed.partition else {
-            return Ok(());
-        };
-
-        // A new topic has no keys that could be split, and records without keys cost no request.
-        let may_split = self.checks(HarmId::SPLIT_KEYS) && self.is_topic_missing != Some(true);
-        if !may_split || records.outlines().all(|record| record.key.is_none()) {
-            return Ok(());
-        }
-
-        let harm = self.target.check_chosen_partition(partition, records.outlines()).await;
-        self.permit(harm)
-    }
-
-    /// Compares the partitions that the partitioner chooses with those in which a compacted topic has its keys.
-    async fn check_partitioner(&mut self, parser: &Arc<Parser>, records: &Records) -> Result {
+    async fn check_keys(&mut self, records: &Records) -> Result {
+        // A new topic has no keys that could be split.
         if !self.checks(HarmId::SPLIT_KEYS) || self.is_topic_missing == Some(true) {
             return Ok(());
         }
 
-        if !self.has_sampled_keys && records.has_unplaced_keys() {
-            self.has_sampled_keys = true;
-            self.key_homes = self.target.key_homes().await;
-        }
-        let Some(homes) = &self.key_homes else {
-            return Ok(());
-        };
+        let is_returned = records.has_partitions() && self.placement.returns_to_source(self.target.topic());
+        let checked = records
+            .outlines()
+            .filter(|record| !is_returned || record.partition.is_none());
 
-        let mut harm = homes.check(records.outlines());
-        if let Some(file) = &self.file {
-            let mut blocks = file.open()?.spawn(parser.clone(), None);
+        let harm = self.target.check_keys(checked).await;
+        self.permit(harm)
+    }
 
-            while harm.is_none()
-                && let Some(Ok((later, _))) = blocks.next().await
-            {
-                harm = homes.check(later.outlines());
-
-                if later.is_last() {
-                    break;
-                }
+    async fn check_schema_ids(&mut self, records: &Records) -> Result {
+        for part in [Part::Value, Part::Key] {
+            if self.checks(HarmId::MISSING_SCHEMA) && self.is_topic_missing != Some(true) && records.has_text(part) {
+                let harm = self.target.check_schema_ids(part, records.has_json(part)).await;
+                self.permit(harm)?;
             }
         }
-        self.permit(harm)
+        Ok(())
     }
 
     /// What an import needs of a new topic, as far as its input can be seen. `first` are its first records.
@@ -273,7 +282,7 @@ impl Guard {
         needs.add(first.outlines());
 
         if let Some(file) = &self.file {
-            let skimmed = file.skim().await?;
+            let skimmed = skim(file, parser).await?;
             needs.highest_partition = needs.highest_partition.max(skimmed.highest_partition);
 
             // The timestamp that was skimmed may be a field of a value.
@@ -414,6 +423,10 @@ impl Guard {
                 self.assumes_one_partition = self.placement.has_only_first_partition();
                 self.target.report(Finding::PlacedByKeys { topic, partitions });
             }
+            Fit::LikeTopic(partitioner) => {
+                self.by_keys = Some(partitioner);
+                self.target.report(Finding::PlacedLikeTopic { topic });
+            }
             Fit::Missing(_) if self.saves_failures => {}
             Fit::Missing(partition) => {
                 let missing = Finding::MissingPartition {
@@ -434,17 +447,24 @@ impl Guard {
             records.place_by_keys(partitioner);
         }
 
-        let retention = self.retention.get_or_insert_with(|| {
-            let mut retention = self.target.retention(facts);
-            retention.add(std::mem::take(&mut self.early).outlines());
-            retention
-        });
         let is_counted = std::mem::replace(&mut records.is_counted, true) || self.has_previewed;
+        let retention = self.retention(facts);
 
         // Lines of text have no timestamps, and are too many to look at without a reason.
-        if !is_counted && (parser.is_json || facts.limits.retention_bytes.is_some()) {
+        if !is_counted && (parser.sets_timestamps() || facts.limits.retention_bytes.is_some()) {
             retention.add(records.outlines());
         }
+    }
+
+    fn retention(&mut self, facts: Facts) -> &mut Retention {
+        self.retention.get_or_insert_with(|| {
+            let mut retention = self.target.retention(facts);
+
+            for records in std::mem::take(&mut self.uncounted) {
+                retention.add(records.outlines());
+            }
+            retention
+        })
     }
 
     async fn check_age(&mut self) -> Option<Harm> {
@@ -478,17 +498,15 @@ impl Guard {
 
     /// Reads the whole file if anything in it could be refused. `first` are its first records.
     async fn check_file(&mut self, parser: &Arc<Parser>, file: &Rereadable, first: &Records) -> Result {
-        let mut skimmed = Skimmed::default();
-        if parser.is_json {
-            skimmed = file.skim().await?;
-        }
+        let skimmed = skim(file, parser).await?;
 
         let highest_partition = if parser.keeps_partitions() {
             skimmed.highest_partition
         } else {
             None
         };
-        if highest_partition.is_none() && skimmed.oldest_ms.is_none() && file.bytes() <= SMALLEST_SEGMENT_BYTES {
+        let is_plain = highest_partition.is_none() && skimmed.oldest_ms.is_none() && !first.has_keys();
+        if is_plain && file.bytes() <= SMALLEST_SEGMENT_BYTES {
             return Ok(());
         }
         let Some(facts) = self.target.facts().await else {
@@ -502,9 +520,15 @@ impl Guard {
         let harm = self.place(facts).await?;
         self.permit(harm)?;
 
+        if !first.has_partitions() || self.by_keys.is_none() {
+            self.check_keys(first).await?;
+        }
+        let names_partitions = highest_partition.is_some() || parser.fixed.partition.is_some();
+        let may_split = self.checks(HarmId::SPLIT_KEYS) && self.target.may_object_to_keys(names_partitions);
+
         let now_ms = kt_java::lang::now_ms();
         let may_expire = skimmed.oldest_ms.is_some_and(|ms| facts.limits.has_expired(ms, now_ms));
-        if !may_expire && facts.limits.retention_bytes.is_none() && !parser.writer.has_raw_ids() {
+        if !may_split && !may_expire && facts.limits.retention_bytes.is_none() && !parser.writer.has_raw_ids() {
             return Ok(());
         }
 
@@ -513,6 +537,7 @@ impl Guard {
         while let Some(Ok((mut records, _))) = blocks.next().await {
             self.check_content(parser, &mut records).await?;
             self.count(parser, facts, &mut records);
+            self.check_keys(&records).await?;
 
             if records.is_last() {
                 break;
@@ -530,4 +555,15 @@ impl Guard {
         self.permit(harm)?;
         self.check_size(parser).await
     }
+}
+
+/// What the records of a file can have at most, if they are JSON or get a fixed timestamp.
+async fn skim(file: &Rereadable, parser: &Parser) -> Result<Skimmed> {
+    let mut skimmed = Skimmed::default();
+    if parser.is_json {
+        skimmed = file.skim().await?;
+    }
+
+    skimmed.oldest_ms = parser.fixed.timestamp.or(skimmed.oldest_ms);
+    Ok(skimmed)
 }

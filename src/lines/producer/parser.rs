@@ -5,6 +5,7 @@ use kt_ops::records::path::Part;
 use serde_json::Value;
 
 use super::hints;
+use super::key_field::KeyField;
 use super::reader::{Headers, LineReader, Record};
 pub(super) use super::records::Records;
 use super::source::{Piece, Splitting};
@@ -16,7 +17,11 @@ use crate::json_record::{self, JsonRecord};
 #[derive(Debug, Default)]
 pub struct Fixed {
     pub key: Option<String>,
+    pub key_field: Option<KeyField>,
     pub partition: Option<i32>,
+    pub timestamp: Option<i64>,
+    /// If there are any, the input does not count. The key gets a tombstone in each, or where the partitioner puts it.
+    pub tombstone_partitions: Vec<Option<i32>>,
     /// Added to the record's own.
     pub headers: Headers,
     /// Whether a blank line, which has no key separator, is left out. In Kafka it is an error.
@@ -47,7 +52,12 @@ pub struct Parser {
 impl Parser {
     /// Whether the partitions that lines name are used.
     pub fn keeps_partitions(&self) -> bool {
-        self.is_json && !self.ignores_partitions && self.fixed.partition.is_none()
+        self.is_json && !self.ignores_partitions && self.fixed.partition.is_none() && self.fixed.key_field.is_none()
+    }
+
+    /// Whether records can have other timestamps than the current time.
+    pub fn sets_timestamps(&self) -> bool {
+        self.is_json || self.fixed.timestamp.is_some()
     }
 
     /// Returns `None` for a line without a record.
@@ -73,9 +83,18 @@ impl Parser {
     fn complete(&self, mut parsed: JsonRecord) -> Result<JsonRecord, String> {
         let record = &mut parsed.record;
         let fixed = &self.fixed;
-        record.partition = fixed
-            .partition
-            .or(record.partition.filter(|_| !self.ignores_partitions));
+        if !self.keeps_partitions() {
+            record.partition = fixed.partition;
+        }
+        record.timestamp = fixed.timestamp.or(record.timestamp);
+
+        if let Some(field) = &fixed.key_field {
+            let value = record.value.as_deref().and_then(|value| str::from_utf8(value).ok());
+            let key = field.key_of(value, self.writer.is_json(Part::Key, None))?;
+
+            record.key = Some(key.into_owned().into_bytes());
+            parsed.key_label = None;
+        }
         if let Some(key) = &fixed.key {
             record.key = Some(key.clone().into_bytes());
             parsed.key_label = None;
@@ -90,12 +109,14 @@ impl Parser {
     }
 
     fn has_only_pairs(&self) -> bool {
-        !self.is_json && !self.reader.has_headers() && self.fixed.headers.is_empty() && !self.writer.adds_headers()
+        let has_headers = self.reader.has_headers() || !self.fixed.headers.is_empty() || self.writer.adds_headers();
+
+        !self.sets_timestamps() && !has_headers
     }
 
     /// Whether lines are only split, which is not worth another thread.
     pub(super) fn is_plain(&self) -> bool {
-        self.has_only_pairs() && self.writer.is_passthrough()
+        self.has_only_pairs() && self.writer.is_passthrough() && self.fixed.key_field.is_none()
     }
 
     /// `first` is the number of the piece's first line.
@@ -115,6 +136,7 @@ impl Parser {
 
         let mut records = match piece {
             Piece::Lines(block) => self.parse(first, block),
+            Piece::Value(_) if !self.fixed.tombstone_partitions.is_empty() => self.tombstones(first),
             Piece::Value(value) => self.parse_value(first, value),
         };
 
@@ -147,17 +169,31 @@ impl Parser {
             ..Record::default()
         };
 
+        let mut records = Records::default();
         match self.complete(record.into()) {
-            Ok(record) => Records {
-                whole: vec![record],
-                lines: vec![number],
-                ..Records::default()
-            },
-            Err(why) => Records {
-                wrong: Some((number, why)),
-                ..Records::default()
-            },
+            Ok(record) => {
+                records.push(record);
+                records.lines.push(number);
+            }
+            Err(why) => records.wrong = Some((number, why)),
         }
+        records
+    }
+
+    fn tombstones(&self, first: u64) -> Records {
+        let mut records = Records::default();
+
+        for (number, partition) in (first..).zip(&self.fixed.tombstone_partitions) {
+            match self.complete(Record::default().into()) {
+                Ok(mut tombstone) => {
+                    tombstone.record.partition = *partition;
+                    records.push(tombstone);
+                    records.lines.push(number);
+                }
+                Err(why) => records.wrong = Some((number, why)),
+            }
+        }
+        records
     }
 
     fn parse(&self, first: u64, block: Block) -> Records {
@@ -167,11 +203,11 @@ impl Parser {
 
         let mut records = Records::default();
         let has_only_pairs = self.has_only_pairs();
-        if has_only_pairs {
-            records.bytes.reserve(block.text().len());
-            records.places.reserve(block.lines().len());
-        } else {
-            records.whole.reserve(block.lines().len());
+        records.bytes.reserve(block.text().len());
+        records.places.reserve(block.lines().len());
+        records.lines.reserve(block.lines().len());
+        if !has_only_pairs {
+            records.details.reserve(block.lines().len());
         }
 
         let has_coded_bytes = !self.is_json && [Part::Key, Part::Value].into_iter().any(|part| self.is_coded(part));
@@ -185,7 +221,7 @@ impl Parser {
             } else if has_only_pairs {
                 self.add_pair(number, line, &mut records)
             } else {
-                self.read(number, line).map(|record| records.whole.extend(record))
+                self.add_record(number, line, &mut records)
             };
             if let Err(why) = added {
                 records.wrong = Some((number, why));
@@ -193,9 +229,16 @@ impl Parser {
             }
 
             // A blank line may have no record.
-            records.lines.resize(records.whole.len() + records.places.len(), number);
+            records.lines.resize(records.places.len(), number);
         }
         records
+    }
+
+    fn add_record(&self, number: u64, line: &str, records: &mut Records) -> Result<(), String> {
+        if let Some(record) = self.read(number, line)? {
+            records.push(record);
+        }
+        Ok(())
     }
 
     /// Whether keys or values are bytes in hex or Base64.
@@ -250,11 +293,20 @@ impl Parser {
             parts => parts?,
         };
 
+        let from_field = match &self.fixed.key_field {
+            Some(_) if line.trim().is_empty() => return Ok(()),
+            Some(field) => Some(field.key_of(parts.value, self.writer.is_json(Part::Key, None))?),
+            None => None,
+        };
+
         let bytes = &mut records.bytes;
         let mut places = [None, None];
         let start = bytes.len();
         let sides = [
-            (Part::Key, self.fixed.key.as_deref().or(parts.key)),
+            (
+                Part::Key,
+                from_field.as_deref().or(self.fixed.key.as_deref()).or(parts.key),
+            ),
             (Part::Value, parts.value),
         ];
         for ((part, text), place) in sides.into_iter().zip(&mut places) {

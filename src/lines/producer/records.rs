@@ -9,16 +9,26 @@ use kt_ops::write_target::{KeyPartitioner, Outline, Placement};
 
 use super::hints;
 use super::source::Notes;
-use crate::json_record::JsonRecord;
+use crate::json_record::{ByteHeaders, JsonRecord};
+
+/// Where a key and a value are in the bytes of their block.
+pub(crate) type Places = [Option<Range<usize>>; 2];
+
+/// What a record has besides its key and value.
+#[derive(Debug, Default)]
+pub(crate) struct Details {
+    pub partition: Option<i32>,
+    pub timestamp: Option<i64>,
+    pub headers: ByteHeaders,
+}
 
 /// The records of some lines, up to the first line that is wrong.
 #[derive(Debug, Default)]
 pub struct Records {
-    /// Those that have more than a key and a value. A run has only these, or none.
-    pub(super) whole: Vec<JsonRecord>,
-    /// Where the keys and values of the others are in `bytes`.
-    pub(super) places: Vec<[Option<Range<usize>>; 2]>,
+    pub(super) places: Vec<Places>,
     pub(super) bytes: Vec<u8>,
+    /// One for each record, or none if the records of the run have only keys and values.
+    pub(super) details: Vec<Details>,
     /// The line number of each record.
     pub(super) lines: Vec<u64>,
     /// The number of that line, and why.
@@ -36,6 +46,21 @@ pub struct Records {
 }
 
 impl Records {
+    pub(super) fn push(&mut self, JsonRecord { record, headers, .. }: JsonRecord) {
+        let places = [record.key, record.value].map(|data| {
+            let start = self.bytes.len();
+            self.bytes.extend_from_slice(&data?);
+            Some(start..self.bytes.len())
+        });
+
+        self.places.push(places);
+        self.details.push(Details {
+            partition: record.partition,
+            timestamp: record.timestamp,
+            headers,
+        });
+    }
+
     pub(super) fn pairs(&self) -> Vec<KeyAndValue<'_>> {
         self.places
             .iter()
@@ -72,47 +97,50 @@ impl Records {
 
     /// About the size of the keys and values.
     pub fn bytes(&self) -> u64 {
-        let whole = self
-            .whole
-            .iter()
-            .flat_map(|whole| [&whole.record.key, &whole.record.value]);
-        let whole_bytes: usize = whole.flatten().map(Vec::len).sum();
-
-        (self.bytes.len() + whole_bytes) as u64
+        self.bytes.len() as u64
     }
 
     pub fn has_timestamps(&self) -> bool {
-        self.whole.iter().any(|whole| whole.record.timestamp.is_some())
+        self.details.iter().any(|details| details.timestamp.is_some())
     }
 
     /// Whether lines name their partitions.
     pub fn has_partitions(&self) -> bool {
-        self.fixed_partition.is_none() && self.whole.iter().any(|whole| whole.record.partition.is_some())
+        self.fixed_partition.is_none() && self.details.iter().any(|details| details.partition.is_some())
     }
 
-    /// Whether the partitioner gets a record with a key.
-    pub fn has_unplaced_keys(&self) -> bool {
-        self.outlines()
-            .any(|record| record.key.is_some() && record.partition.is_none())
+    pub fn has_keys(&self) -> bool {
+        self.places.iter().any(|[key, _]| key.is_some())
     }
 
     /// Whether a key, or a value, has no schema id. That follows a zero byte, or is in a header.
     pub fn has_text(&self, part: Part) -> bool {
-        let is_text = |data: &[u8]| data.first() != Some(&0);
+        self.first_text(part).is_some()
+    }
+
+    /// Whether the first such key or value looks like a JSON object.
+    pub fn has_json(&self, part: Part) -> bool {
+        self.first_text(part)
+            .is_some_and(|text| text.trim_ascii_start().starts_with(b"{"))
+    }
+
+    fn first_text(&self, part: Part) -> Option<&[u8]> {
         let (index, id_header) = match part {
             Part::Key => (0, &b"__key_schema_id"[..]),
             Part::Value => (1, &b"__value_schema_id"[..]),
         };
+        let is_text = |data: &&[u8]| data.first() != Some(&0);
+        let mut all = self.places.iter().map(|places| self.at(&places[index]));
 
         // Lines that are only split are all alike.
-        let first = self.places.iter().find_map(|places| self.at(&places[index]));
+        if self.details.is_empty() {
+            return all.find_map(|data| data).filter(is_text);
+        }
 
-        first.is_some_and(is_text)
-            || self.whole.iter().any(|JsonRecord { record, headers, .. }| {
-                let data = [&record.key, &record.value][index];
-
-                data.as_deref().is_some_and(is_text) && headers.iter().all(|(name, _)| name != id_header)
-            })
+        let without_header = all
+            .zip(&self.details)
+            .filter(|(_, details)| details.headers.iter().all(|(name, _)| name != id_header));
+        without_header.filter_map(|(data, _)| data).find(is_text)
     }
 
     pub fn add_to_placement(&self, placement: &mut Placement) {
@@ -126,44 +154,41 @@ impl Records {
             placement.source_topic.clone_from(&self.source_topic);
         }
 
-        for JsonRecord { record, .. } in &self.whole {
-            if let Some(partition) = record.partition {
-                placement.add(partition, record.key.as_deref());
+        for ([key, _], details) in self.places.iter().zip(&self.details) {
+            if let Some(partition) = details.partition {
+                placement.add(partition, self.at(key));
             }
         }
     }
 
     /// Replaces the partitions that lines name.
     pub fn place_by_keys(&mut self, partitioner: KeyPartitioner) {
-        for JsonRecord { record, .. } in &mut self.whole {
-            if let Some(partition) = record.partition {
-                record.partition = partitioner.place(partition, record.key.as_deref());
+        for ([key, _], details) in self.places.iter().zip(&mut self.details) {
+            if let Some(partition) = details.partition {
+                let key = key.clone().map(|place| &self.bytes[place]);
+                details.partition = partitioner.place(partition, key);
             }
         }
     }
 
-    pub fn outlines(&self) -> impl Iterator<Item = Outline<'_>> {
-        let pairs = self.places.iter().map(|[key, value]| Outline {
-            partition: self.fixed_partition,
-            key: self.at(key),
-            value: self.at(value).unwrap_or_default(),
-            ..Outline::default()
-        });
+    pub fn outlines(&self) -> impl Iterator<Item = Outline<'_>> + Send {
+        self.places.iter().enumerate().map(|(index, [key, value])| {
+            let mut outline = Outline {
+                partition: self.fixed_partition,
+                key: self.at(key),
+                value: self.at(value).unwrap_or_default(),
+                ..Outline::default()
+            };
 
-        pairs.chain(self.whole.iter().map(outline))
-    }
-}
+            if let Some(details) = self.details.get(index) {
+                let sizes = details.headers.iter();
+                let sizes = sizes.map(|(name, value)| name.len() + value.as_ref().map_or(0, Vec::len));
 
-fn outline(JsonRecord { record, headers, .. }: &JsonRecord) -> Outline<'_> {
-    let header_bytes = headers
-        .iter()
-        .map(|(name, value)| name.len() + value.as_ref().map_or(0, Vec::len));
-
-    Outline {
-        partition: record.partition,
-        key: record.key.as_deref(),
-        value: record.value.as_deref().unwrap_or_default(),
-        header_bytes: header_bytes.sum(),
-        timestamp: record.timestamp,
+                outline.partition = details.partition;
+                outline.timestamp = details.timestamp;
+                outline.header_bytes = sizes.sum();
+            }
+            outline
+        })
     }
 }

@@ -15,7 +15,7 @@ use super::engine::Engine;
 use super::failures::Failures;
 use super::parser::Records;
 use super::{Error, Interrupt, Result};
-use crate::json_record::{ByteHeaders, JsonRecord};
+use crate::json_record::ByteHeaders;
 
 /// For how long a failed lookup of the topic also fails later records. Otherwise each would wait for `max.block.ms`.
 const LOOKUP_FAILURE_TIME: Duration = Duration::from_secs(10);
@@ -102,22 +102,44 @@ impl Sender {
     }
 
     pub async fn send_records(&mut self, reporter: &mut dyn Reporter, records: &Records) -> Result {
-        for (JsonRecord { record, headers, .. }, line) in records.whole.iter().zip(&records.lines) {
+        if records.details.is_empty() {
+            self.send_pairs(reporter, records).await?;
+        } else {
+            self.send_with_details(reporter, records).await?;
+        }
+
+        match records.wrong.as_ref().filter(|_| !self.is_over()) {
+            Some((number, why)) => Err(Error::BadLine {
+                number: *number,
+                why: why.clone(),
+            }),
+            None => self.report_failures(reporter),
+        }
+    }
+
+    async fn send_with_details(&mut self, reporter: &mut dyn Reporter, records: &Records) -> Result {
+        let pairs = records.pairs().into_iter();
+
+        for (((key, value), details), line) in pairs.zip(&records.details).zip(&records.lines) {
             if self.is_over() {
                 break;
             }
+
             let outgoing = OutgoingRecord {
-                partition: record.partition,
-                key: record.key.as_deref(),
-                value: record.value.as_deref(),
-                timestamp: record.timestamp,
+                partition: details.partition,
+                key,
+                value,
+                timestamp: details.timestamp,
                 ..OutgoingRecord::default()
             };
-            self.send(reporter, outgoing, headers, *line).await?;
+            self.send(reporter, outgoing, &details.headers, *line).await?;
             self.sent.fetch_add(1, Ordering::Relaxed);
             self.last_sent_line = *line;
         }
+        Ok(())
+    }
 
+    async fn send_pairs(&mut self, reporter: &mut dyn Reporter, records: &Records) -> Result {
         let pairs = records.pairs();
         let partition = self.settings.partition;
         let mut done = 0;
@@ -150,13 +172,7 @@ impl Sender {
             done += sent;
             self.last_sent_line = records.lines[..done].last().copied().unwrap_or(self.last_sent_line);
         }
-        match records.wrong.as_ref().filter(|_| !self.is_over()) {
-            Some((number, why)) => Err(Error::BadLine {
-                number: *number,
-                why: why.clone(),
-            }),
-            None => self.report_failures(reporter),
-        }
+        Ok(())
     }
 
     async fn send(

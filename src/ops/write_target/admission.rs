@@ -7,7 +7,7 @@ use crate::records::path::Part;
 /// What a writer knows about its records before it sends the first.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Intent<'a> {
-    /// The parts that have no schema id. They are checked if the target has asked a registry about them.
+    /// The parts that are JSON without a schema id. They are checked unless the user has chosen their format.
     pub text_parts: &'a [Part],
     /// `None` if the records get the current time.
     pub oldest_ms: Option<i64>,
@@ -23,6 +23,11 @@ impl Target {
 
         for &part in intent.text_parts {
             if let Some(harm) = self.check_text(part).await {
+                consent.permit(harm)?;
+            }
+
+            let is_json = true;
+            if !is_missing && let Some(harm) = self.check_schema_ids(part, is_json).await {
                 consent.permit(harm)?;
             }
         }

@@ -29,6 +29,21 @@ pub enum Finding {
     )]
     PlacedByKeys { topic: String, partitions: usize },
     #[error(
+        "another partitioner has placed the keys of topic {topic} than those of the export, so the records follow that one"
+    )]
+    PlacedLikeTopic { topic: String },
+    #[error(
+        "the input exceeded the retention.bytes of topic {topic}, so Kafka deletes its first records\n\
+         Let the topic keep them, and send them again if they are gone: {command}\n\
+         If only the newest records matter, add --accept over-retention."
+    )]
+    Overflowed { topic: String, command: Command },
+    #[error(
+        "topic {topic} has message.timestamp.type=LogAppendTime, so the brokers would replace the timestamp; omit \
+         --timestamp, or write to another topic"
+    )]
+    ReplacedTimestamp { topic: String },
+    #[error(
         "a record is for partition {partition}, but topic {topic} has {}; {}",
         count(*.partitions, "partition"),
         advice_for_missing_partition(*.may_move_keys)

@@ -1,70 +1,100 @@
-//! Whether the writer's partitioner puts keys where a compacted topic has them.
+//! Whether records go to the partitions in which a compacted topic has their keys.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use kt_client::producer::KeyPlacement;
 
-use super::{Outline, Target};
+use super::key_layout::is_convincing;
+use super::sample::Sampled;
+use super::{KeyLayout, Outline, Partitioner, Target};
 use crate::harm::{Harm, HarmId};
 use crate::records::OwnedRecord;
 
-const SAMPLED_RECORDS: usize = 64;
-/// A partitioner is not taken for the topic's own if it fits the sample by chance more often than once in so many times.
-const CONVINCING_ODDS: usize = 256;
-
-/// A value of the property `partitioner`.
-#[derive(Clone, Copy, Debug)]
-struct Partitioner {
-    name: &'static str,
-    placement: KeyPlacement,
-}
-
-/// The defaults of Java, librdkafka and Sarama.
-const PARTITIONERS: [Partitioner; 3] = [
-    Partitioner {
-        name: "murmur2_random",
-        placement: KeyPlacement::Murmur2Random,
-    },
-    Partitioner {
-        name: "consistent_random",
-        placement: KeyPlacement::ConsistentRandom,
-    },
-    Partitioner {
-        name: "fnv1a_random",
-        placement: KeyPlacement::Fnv1aRandom,
-    },
-];
-
-/// The last keys of a compacted topic, of which the writer would put at least one into another partition.
+/// Where a compacted topic has its last keys.
 #[derive(Debug)]
-pub struct KeyHomes {
-    topic: String,
+pub(super) struct KeyHomes {
     partitions: usize,
-    writer: KeyPlacement,
     /// The partitions in which each key has a value.
     homes: BTreeMap<Vec<u8>, BTreeSet<usize>>,
     /// Whether the topic has no other keys.
     is_complete: bool,
+    /// The default partitioner that reaches all these keys, if only by chance.
+    fitting: Option<Partitioner>,
 }
 
 impl Target {
-    /// `None` if nothing shows that the writer's partitioner splits keys. Only a compacted topic is read.
-    pub async fn key_homes(&mut self) -> Option<KeyHomes> {
-        let facts = self.facts().await?;
-        if !facts.limits.is_compacted || facts.partitions < 2 {
+    /// Checks that no record parts a key of a compacted topic from its old values. Every writer of keys calls this. The
+    /// topic must exist, and is read only once, and only if it is compacted.
+    pub async fn check_keys<'a>(&mut self, records: impl IntoIterator<Item = Outline<'a>>) -> Option<Harm> {
+        let mut keyed = records.into_iter().filter(|record| record.key.is_some()).peekable();
+        keyed.peek()?;
+
+        if !self.facts().await?.can_split_keys() {
             return None;
         }
+        if let Sampled::Failed(why) = self.sample().await {
+            let why = why.clone();
+            return Some(self.unread_keys(&why));
+        }
 
-        let records = self.read_last(SAMPLED_RECORDS).await?;
-        let homes = KeyHomes {
-            topic: self.topic.clone(),
-            partitions: facts.partitions,
-            writer: self.key_placement(),
-            homes: homes_of(&records),
-            is_complete: records.len() < SAMPLED_RECORDS,
-        };
+        let ignores_keys = self.ignores_keys();
+        let writer = self.key_placement();
+        let homes = self.key_homes.as_ref();
+        let missed_keys = homes.map_or(0, |homes| homes.missed_keys(writer));
 
-        (homes.missed_keys(homes.writer) > 0).then_some(homes)
+        keyed.find_map(|record| match record.partition {
+            Some(partition) => homes?.check_named(&self.topic, record, partition),
+            None if ignores_keys => Some(self.scattered_keys()),
+            None if missed_keys > 0 => homes?.check_hashed(&self.topic, record.key?, writer, missed_keys),
+            None => None,
+        })
+    }
+
+    /// Whether [`Self::check_keys`] can object to other keys than those that it has passed. It is then worth showing it
+    /// all keys before the first is sent.
+    pub fn may_object_to_keys(&self, names_partitions: bool) -> bool {
+        let Some(homes) = &self.key_homes else { return false };
+
+        names_partitions || homes.missed_keys(self.key_placement()) > 0
+    }
+
+    fn unread_keys(&self, why: &str) -> Harm {
+        Harm::new(
+            HarmId::SPLIT_KEYS,
+            format!(
+                "kt cannot read the compacted topic {} to see in which partitions its keys are ({why})",
+                self.topic
+            ),
+            "try again when the topic can be read",
+        )
+    }
+
+    fn scattered_keys(&self) -> Harm {
+        Harm::new(
+            HarmId::SPLIT_KEYS,
+            format!(
+                "the partitioner ignores keys, so a key would go to several partitions of the compacted topic {}, and \
+                 keep its old values there",
+                self.topic
+            ),
+            "remove the properties partitioner.ignore.keys and partitioner.class, and partitioner=random",
+        )
+    }
+
+    /// Whether the writer's partitioner may put a key into any partition.
+    fn ignores_keys(&self) -> bool {
+        // The only class that kt accepts is `RoundRobinPartitioner`.
+        let class = self.props.get("partitioner.class");
+        let flag = self.props.get("partitioner.ignore.keys");
+
+        class.is_some_and(|class| !class.trim().is_empty())
+            || flag.is_some_and(|flag| flag.trim().eq_ignore_ascii_case("true"))
+            || self.key_placement() == KeyPlacement::Random
+    }
+
+    /// The producer refuses a `partitioner` that does not exist.
+    pub(super) fn key_placement(&self) -> KeyPlacement {
+        KeyPlacement::of(&self.props).unwrap_or_default()
     }
 }
 
@@ -97,40 +127,86 @@ fn homes_of(records: &[OwnedRecord]) -> BTreeMap<Vec<u8>, BTreeSet<usize>> {
 }
 
 impl KeyHomes {
-    /// Checks those of the records that name no partition.
-    pub fn check<'a>(&self, records: impl IntoIterator<Item = Outline<'a>>) -> Option<Harm> {
-        let mut partitioners = PARTITIONERS.into_iter();
-        let fitting = partitioners.find(|partitioner| self.missed_keys(partitioner.placement) == 0);
-
-        // The sample also speaks for other keys if it shows the partitioner of the topic's producers, or if it is a part
-        // of a larger topic and has more than a few stray keys.
-        let is_foreign = !self.is_complete && self.missed_keys(self.writer) * 4 >= self.homes.len();
-        let is_split = |key: &[u8]| match (self.homes.get(key), fitting) {
-            (Some(homes), _) => !self.reaches(self.writer, key, homes),
-            (None, Some(fitting)) if self.is_convincing() => {
-                self.partition(fitting.placement, key) != self.partition(self.writer, key)
-            }
-            (None, _) => is_foreign,
+    /// `None` if no key has a value.
+    pub fn of(records: &[OwnedRecord], is_complete: bool, partitions: usize) -> Option<Self> {
+        let mut homes = Self {
+            partitions,
+            homes: homes_of(records),
+            is_complete,
+            fitting: None,
         };
 
-        let unplaced = records.into_iter().filter(|record| record.partition.is_none());
-        let key = unplaced.filter_map(|record| record.key).find(|key| is_split(key))?;
+        let mut defaults = Partitioner::DEFAULTS.into_iter();
+        homes.fitting = defaults.find(|partitioner| homes.missed_keys(partitioner.placement()) == 0);
+
+        (!homes.homes.is_empty()).then_some(homes)
+    }
+
+    pub fn layout(&self) -> KeyLayout {
+        KeyLayout::of(self.fitting, self.homes.len(), self.partitions)
+    }
+
+    /// Checks a key that the `writer` places, which misses so many of the sampled keys.
+    fn check_hashed(&self, topic: &str, key: &[u8], writer: KeyPlacement, missed_keys: usize) -> Option<Harm> {
+        // The sample also speaks for other keys if it shows the partitioner of the topic's producers, or if it is a part
+        // of a larger topic and has more than a few stray keys.
+        let is_split = match (self.homes.get(key), self.layout()) {
+            (Some(homes), _) => !self.reaches(writer, key, homes),
+            (None, KeyLayout::Hashed { partitioner, .. }) => {
+                partitioner.partition(key, self.partitions) != writer.partition(Some(key), self.partitions)
+            }
+            (None, KeyLayout::Mixed | KeyLayout::Unknown) => !self.is_complete && missed_keys * 4 >= self.homes.len(),
+        };
+        if !is_split {
+            return None;
+        }
 
         Some(Harm::new(
             HarmId::SPLIT_KEYS,
             format!(
-                "the keys of the compacted topic {} were not placed by this command's partitioner, so a key would go \
-                 to another partition, and would not replace its old value",
-                self.topic
+                "the keys of the compacted topic {topic} were not placed by this command's partitioner, so a key would \
+                 go to another partition, and would not replace its old value"
             ),
-            self.safe_way(fitting, key),
+            self.safe_way(key),
         ))
     }
 
-    fn safe_way(&self, fitting: Option<Partitioner>, key: &[u8]) -> String {
-        let Some(Partitioner { name, .. }) = fitting else {
+    /// Checks a record that names its partition.
+    fn check_named(&self, topic: &str, record: Outline<'_>, partition: i32) -> Option<Harm> {
+        let key = record.key?;
+        // The producer reports a partition that the topic lacks.
+        let named = usize::try_from(partition)
+            .ok()
+            .filter(|named| *named < self.partitions)?;
+
+        // A tombstone in another partition is the way to remove a stray key.
+        if record.value.is_empty() {
+            return None;
+        }
+
+        let by_hash = self.layout().partition(key).and_then(|home| usize::try_from(home).ok());
+        let seen = self.homes.get(key).into_iter().flatten().copied();
+        let mut homes = seen.chain(by_hash);
+        let home = homes.next()?;
+        if home == named || homes.any(|home| home == named) {
+            return None;
+        }
+
+        Some(Harm::new(
+            HarmId::SPLIT_KEYS,
+            format!(
+                "a key belongs to partition {home} of the compacted topic {topic}, and would not replace its old value \
+                 from partition {named}"
+            ),
+            format!("write that key to partition {home}, or name no partition, so that the keys place the records"),
+        ))
+    }
+
+    fn safe_way(&self, key: &[u8]) -> String {
+        let Some(name) = self.fitting.map(Partitioner::name) else {
             let mut advice =
-                "write the records with the topic's own producer, or name each key's partition with -p".to_owned();
+                "write the records with the topic's own producer, or name each key's partition with 'kt produce -p'"
+                    .to_owned();
 
             if let Some(home) = self.homes.get(key).and_then(BTreeSet::first) {
                 advice += &format!(". The first such key is in partition {home}");
@@ -138,7 +214,7 @@ impl KeyHomes {
             return advice;
         };
 
-        if self.is_complete || self.is_convincing() {
+        if self.is_complete || is_convincing(self.homes.len(), self.partitions) {
             format!("use '-X partitioner={name}', which fits the topic's last keys")
         } else {
             format!(
@@ -146,12 +222,6 @@ impl KeyHomes {
                  but are too few to be sure"
             )
         }
-    }
-
-    fn is_convincing(&self) -> bool {
-        let keys = u32::try_from(self.homes.len()).unwrap_or(u32::MAX);
-
-        self.partitions.saturating_pow(keys) >= CONVINCING_ODDS
     }
 
     /// Counts the keys that a partitioner puts into none of their partitions.
@@ -162,11 +232,8 @@ impl KeyHomes {
     }
 
     fn reaches(&self, placement: KeyPlacement, key: &[u8], homes: &BTreeSet<usize>) -> bool {
-        self.partition(placement, key)
-            .is_some_and(|partition| homes.contains(&partition))
-    }
+        let partition = placement.partition(Some(key), self.partitions);
 
-    fn partition(&self, placement: KeyPlacement, key: &[u8]) -> Option<usize> {
-        placement.partition(Some(key), self.partitions)
+        partition.is_some_and(|partition| homes.contains(&partition))
     }
 }

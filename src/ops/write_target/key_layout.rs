@@ -40,6 +40,10 @@ impl Partitioner {
         self.name
     }
 
+    pub(super) fn placement(self) -> KeyPlacement {
+        self.placement
+    }
+
     /// `None` if the key may go to any of the partitions.
     pub(super) fn partition(self, key: &[u8], partitions: usize) -> Option<usize> {
         self.placement.partition(Some(key), partitions)
@@ -61,6 +65,18 @@ pub enum KeyLayout {
 }
 
 impl KeyLayout {
+    /// `fitting` is the partitioner that explains all of so many sampled keys.
+    pub(super) fn of(fitting: Option<Partitioner>, keys: usize, partitions: usize) -> Self {
+        match fitting {
+            None => Self::Mixed,
+            Some(partitioner) if is_convincing(keys, partitions) => Self::Hashed {
+                partitioner,
+                partitions,
+            },
+            Some(_) => Self::Unknown,
+        }
+    }
+
     /// The partition to which a key belongs. `None` if it may be in any.
     pub fn partition(self, key: &[u8]) -> Option<i32> {
         match self {
@@ -106,14 +122,7 @@ impl KeySample {
     }
 
     pub fn layout(&self, partitions: usize) -> KeyLayout {
-        match self.partitioner(partitions) {
-            None => KeyLayout::Mixed,
-            Some(partitioner) if is_convincing(self.len(), partitions) => KeyLayout::Hashed {
-                partitioner,
-                partitions,
-            },
-            Some(_) => KeyLayout::Unknown,
-        }
+        KeyLayout::of(self.partitioner(partitions), self.len(), partitions)
     }
 }
 

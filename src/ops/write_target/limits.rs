@@ -19,6 +19,9 @@ pub struct Limits {
     /// These two are 0 if they are unknown.
     pub segment_bytes: u64,
     pub segment_ms: i64,
+    pub min_compaction_lag_ms: i64,
+    /// `None` if a record may stay uncompacted for ever.
+    pub max_compaction_lag_ms: Option<i64>,
     /// `None` if the topic keeps the producer's compression.
     pub compression: Option<Compression>,
     /// Whether the configs cannot be read. Then `retention_ms` is Kafka's default, and nothing else is limited.
@@ -34,6 +37,8 @@ impl Limits {
             (policy.contains("delete") && limit >= 0).then_some(limit)
         };
 
+        let millis = |name| config(name)?.parse::<i64>().ok();
+
         Self {
             retention_ms: retention("retention.ms"),
             retention_bytes: retention("retention.bytes"),
@@ -43,7 +48,9 @@ impl Limits {
             segment_bytes: config("segment.bytes")
                 .and_then(|bytes| bytes.parse().ok())
                 .unwrap_or(0),
-            segment_ms: config("segment.ms").and_then(|ms| ms.parse().ok()).unwrap_or(0),
+            segment_ms: millis("segment.ms").unwrap_or(0),
+            min_compaction_lag_ms: millis("min.compaction.lag.ms").unwrap_or(0),
+            max_compaction_lag_ms: millis("max.compaction.lag.ms").filter(|ms| *ms < i64::MAX),
             compression: match config("compression.type") {
                 Some("uncompressed") => Some(Compression::None),
                 name => name.and_then(Compression::from_name),

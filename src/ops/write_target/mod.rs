@@ -6,7 +6,7 @@
 
 mod admission;
 mod creation;
-mod early;
+mod erasure;
 mod finding;
 mod key_homes;
 mod key_layout;
@@ -15,6 +15,7 @@ mod name;
 mod placement;
 mod retention;
 mod sample;
+mod schema_ids;
 #[cfg(feature = "schemas")]
 mod subjects;
 
@@ -28,22 +29,25 @@ use tokio::task::JoinHandle;
 
 pub use self::admission::Intent;
 pub use self::creation::Needs;
-pub use self::early::EarlyRecords;
+pub use self::erasure::{Erasure, KeySearch};
 pub use self::finding::Finding;
-pub use self::key_homes::KeyHomes;
+use self::key_homes::KeyHomes;
 pub use self::key_layout::{KeyLayout, Partitioner};
 pub use self::limits::Limits;
 pub use self::name::misspelled_topic;
 pub use self::placement::{Content, Fit, KeyPartitioner, Placement};
 pub use self::retention::{Outline, Retention};
 pub use self::sample::Extents;
-use crate::records::OwnedRecord;
+use self::sample::Sampled;
 #[cfg(not(feature = "schemas"))]
-use crate::{harm::Harm, records::path::Part};
+use crate::harm::Harm;
+use crate::records::path::Part;
 
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(30);
 /// The bit of `AclOperation.DESCRIBE_CONFIGS` in a topic's authorized operations.
 const DESCRIBE_CONFIGS: i32 = 1 << 10;
+/// The same for `AclOperation.READ`.
+const READ: i32 = 1 << 3;
 
 /// What the cluster says about a topic.
 #[derive(Clone, Copy, Debug)]
@@ -52,6 +56,15 @@ pub struct Facts {
     pub partitions: usize,
     /// They are [assumed](Limits::is_assumed) if this user may not read the topic's configs.
     pub limits: Limits,
+    /// False if the cluster says that this user may not read the records.
+    may_read: bool,
+}
+
+impl Facts {
+    /// Whether a key can get into a second partition, where it does not replace its old value.
+    pub fn can_split_keys(&self) -> bool {
+        self.limits.is_compacted && self.partitions > 1
+    }
 }
 
 #[derive(Debug)]
@@ -74,8 +87,12 @@ pub struct Target {
     is_created: bool,
     /// Whether it was created with `retention.ms=-1`, which the writer may be unable to read back.
     keeps_old_records: bool,
-    is_sampled: bool,
-    sample: Option<Vec<OwnedRecord>>,
+    /// The keys or values that are text by default, and about which no registry can be asked.
+    unregistered_parts: Vec<Part>,
+    /// `None` until the topic has been read.
+    sample: Option<Sampled>,
+    /// `None` unless the topic is compacted, and its sample has keys with values.
+    key_homes: Option<KeyHomes>,
     findings: Vec<Finding>,
     /// How many of the findings the writer has taken.
     taken_findings: usize,
@@ -103,8 +120,9 @@ impl Target {
             subjects: Vec::new(),
             is_created: false,
             keeps_old_records: false,
-            is_sampled: false,
+            unregistered_parts: Vec::new(),
             sample: None,
+            key_homes: None,
             findings: Vec::new(),
             taken_findings: 0,
         }
@@ -243,6 +261,7 @@ async fn look_up(admin: Admin, topic: String) -> Option<Facts> {
     Some(Facts {
         partitions: described.partitions.len(),
         limits: limits.unwrap_or_else(Limits::assumed),
+        may_read: operations == i32::MIN || operations & READ != 0,
     })
 }
 

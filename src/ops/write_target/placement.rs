@@ -1,10 +1,8 @@
 //! Whether records that name their partitions fit the partitions of a topic.
 
-use std::collections::BTreeSet;
-
-use kt_client::producer::{KeyPlacement, crc32_partition_of, partition_of};
-
-use super::{Facts, Outline, Target};
+use super::key_homes::KeyHomes;
+use super::key_layout::KeySample;
+use super::{Facts, KeyLayout, Partitioner, Target};
 use crate::harm::{Harm, HarmId};
 use crate::records::OwnedRecord;
 
@@ -15,18 +13,12 @@ const CONVINCING_SAMPLES: usize = 8;
 /// The largest number of partitions that is tried for the topic that the records come from.
 const MAX_SOURCE_PARTITIONS: usize = 4096;
 
-/// Returns the partition of a key, among this many.
-type Partitioner = fn(&[u8], usize) -> usize;
-
-/// The default partitioners of Java and of librdkafka.
-const PARTITIONERS: [Partitioner; 2] = [partition_of, crc32_partition_of];
-
 /// What the target holds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Content {
     Empty,
-    /// A default partitioner has placed its last keys.
-    PlacedByKeys,
+    /// A default partitioner fits its last keys. It is named if the topic is compacted, and has enough keys to be sure.
+    PlacedByKeys(Option<Partitioner>),
     /// No default partitioner has placed its last keys.
     PlacedOtherwise,
     /// It has no keys, or cannot be read.
@@ -43,7 +35,7 @@ pub struct Placement {
     pub content: Option<Content>,
     highest: Option<usize>,
     /// Some of the keys, each with its partition.
-    samples: BTreeSet<(Vec<u8>, usize)>,
+    samples: KeySample,
 }
 
 /// Places keys in a topic as their own producers would.
@@ -57,7 +49,7 @@ impl KeyPartitioner {
     /// Returns the partition for a record that names `partition`. `None` lets the producer choose.
     pub fn place(self, partition: i32, key: Option<&[u8]>) -> Option<i32> {
         match key {
-            Some(key) => i32::try_from((self.partitioner)(key, self.partitions)).ok(),
+            Some(key) => i32::try_from(self.partitioner.partition(key, self.partitions)?).ok(),
             None => usize::try_from(partition)
                 .is_ok_and(|number| number < self.partitions)
                 .then_some(partition),
@@ -73,6 +65,8 @@ pub enum Fit {
     Missing(usize),
     /// A default partitioner has spread the keys over another number of partitions.
     ByKeys(KeyPartitioner),
+    /// The topic's producers have another default partitioner than those of the export.
+    LikeTopic(KeyPartitioner),
     /// The keys belong elsewhere, and kt cannot tell where.
     Unknown(Harm),
 }
@@ -88,13 +82,10 @@ impl Placement {
     }
 
     pub fn add(&mut self, partition: i32, key: Option<&[u8]>) {
-        let Ok(partition) = usize::try_from(partition) else {
-            return;
-        };
-        self.highest = self.highest.max(Some(partition));
+        self.highest = self.highest.max(usize::try_from(partition).ok());
 
-        if let Some(key) = key.filter(|key| !key.is_empty() && self.samples.len() < MAX_SAMPLES) {
-            self.samples.insert((key.to_vec(), partition));
+        if self.samples.len() < MAX_SAMPLES {
+            self.samples.add(partition, key);
         }
     }
 
@@ -123,13 +114,18 @@ impl Placement {
         !facts.limits.is_compacted || self.content == Some(Content::Empty)
     }
 
+    /// Whether the records are an export of this very topic, and so go back to where their keys are, even stray ones.
+    pub fn returns_to_source(&self, topic: &str) -> bool {
+        self.is_export && self.is_from(topic)
+    }
+
     fn is_from(&self, topic: &str) -> bool {
         self.source_topic.as_deref() == Some(topic)
     }
 
     /// Without `may_move`, the user has accepted that keys are split.
     pub fn fit(&self, topic: &str, facts: Facts, may_move: bool) -> Fit {
-        let Facts { partitions, limits } = facts;
+        let Facts { partitions, limits, .. } = facts;
         let Some(highest) = self.highest else { return Fit::Fits };
 
         let meets_other_placement = self.content == Some(Content::PlacedOtherwise) && !self.is_from(topic);
@@ -150,6 +146,21 @@ impl Placement {
             ));
         }
 
+        // An export that no default partitioner explains may be the topic's own, from before it got more partitions.
+        if may_move
+            && self.is_export
+            && let Some(Content::PlacedByKeys(Some(partitioner))) = self.content
+            && !self.samples.fits(partitioner, partitions)
+            && self
+                .source_partitioner(highest, partitions)
+                .is_some_and(|source| source != partitioner)
+        {
+            return Fit::LikeTopic(KeyPartitioner {
+                partitioner,
+                partitions,
+            });
+        }
+
         let lacks_partition = highest >= partitions;
         if !lacks_partition && (!may_move || self.partitioner_for(partitions).is_some()) {
             return Fit::Fits;
@@ -157,7 +168,7 @@ impl Placement {
 
         // A topic takes back its own records. A namesake in another cluster is empty, or shows where its keys belong.
         let is_own = self.is_from(topic) && !lacks_partition;
-        if is_own && !matches!(self.content, Some(Content::Empty | Content::PlacedByKeys)) {
+        if is_own && !matches!(self.content, Some(Content::Empty | Content::PlacedByKeys(_))) {
             return Fit::Fits;
         }
 
@@ -215,10 +226,7 @@ impl Placement {
     }
 
     fn partitioner_for(&self, partitions: usize) -> Option<Partitioner> {
-        PARTITIONERS.into_iter().find(|partitioner| {
-            let mut samples = self.samples.iter();
-            samples.all(|(key, partition)| partitioner(key, partitions) == *partition)
-        })
+        self.samples.partitioner(partitions)
     }
 }
 
@@ -230,84 +238,14 @@ impl Target {
             Some(records) => Placement::of(records),
         };
 
+        if let Some(KeyLayout::Hashed { partitioner, .. }) = self.key_homes.as_ref().map(KeyHomes::layout) {
+            return Content::PlacedByKeys(Some(partitioner));
+        }
+
         match placement.partitioner_for(facts.partitions) {
-            Some(_) if placement.samples.is_empty() => Content::Other,
-            Some(_) => Content::PlacedByKeys,
+            Some(_) if placement.samples.len() == 0 => Content::Other,
+            Some(_) => Content::PlacedByKeys(None),
             None => Content::PlacedOtherwise,
         }
-    }
-
-    /// Checks records for which the user has chosen one `partition`, against where a compacted topic has their keys.
-    pub async fn check_chosen_partition<'a>(
-        &mut self,
-        partition: i32,
-        records: impl IntoIterator<Item = Outline<'a>>,
-    ) -> Option<Harm> {
-        let facts = self.facts().await?;
-        let chosen = usize::try_from(partition).ok()?;
-        if !facts.limits.is_compacted || facts.partitions < 2 || chosen >= facts.partitions {
-            return None;
-        }
-
-        let present = Placement::of(self.last_records().await?);
-        let mut partitioner = None;
-        if present.samples.len() >= CONVINCING_SAMPLES {
-            partitioner = present.partitioner_for(facts.partitions);
-        }
-
-        let other_home = |key: &[u8]| {
-            let seen = present.samples.iter().filter(|(sampled, _)| sampled == key);
-            let mut homes: Vec<_> = seen.map(|(_, partition)| *partition).collect();
-            homes.extend(partitioner.map(|partitioner| partitioner(key, facts.partitions)));
-
-            if homes.contains(&chosen) { None } else { homes.pop() }
-        };
-
-        // A tombstone in another partition is the way to remove a stray key.
-        let mut with_values = records.into_iter().filter(|record| !record.value.is_empty());
-        let home = with_values.find_map(|record| other_home(record.key?))?;
-
-        Some(Harm::new(
-            HarmId::SPLIT_KEYS,
-            format!(
-                "a key belongs to partition {home} of the compacted topic {}, and would not replace its old value \
-                 from partition {chosen}",
-                self.topic
-            ),
-            "name no partition, so that the keys place the records",
-        ))
-    }
-
-    /// Whether the writer's partitioner may put a key into any partition.
-    pub fn ignores_keys(&self) -> bool {
-        // The only class that kt accepts is `RoundRobinPartitioner`.
-        let class = self.props.get("partitioner.class");
-        let flag = self.props.get("partitioner.ignore.keys");
-
-        class.is_some_and(|class| !class.trim().is_empty())
-            || flag.is_some_and(|flag| flag.trim().eq_ignore_ascii_case("true"))
-            || self.key_placement() == KeyPlacement::Random
-    }
-
-    /// The producer refuses a `partitioner` that does not exist.
-    pub(super) fn key_placement(&self) -> KeyPlacement {
-        KeyPlacement::of(&self.props).unwrap_or_default()
-    }
-
-    /// Checks records with keys that a partitioner places which [ignores them](Self::ignores_keys).
-    pub async fn check_ignored_keys(&mut self) -> Option<Harm> {
-        let facts = self.facts().await?;
-        let topic = &self.topic;
-
-        (facts.limits.is_compacted && facts.partitions > 1).then(|| {
-            Harm::new(
-                HarmId::SPLIT_KEYS,
-                format!(
-                    "the partitioner ignores keys, so a key would go to several partitions of the compacted topic \
-                     {topic}, and keep its old values there"
-                ),
-                "remove the properties partitioner.ignore.keys and partitioner.class, and partitioner=random",
-            )
-        })
     }
 }

@@ -13,7 +13,7 @@ use kt_formats::record::Compression;
 use kt_java::lang::now_ms;
 
 use super::{Facts, Finding, Limits, Lookup, Target, read_limits};
-use crate::harm::{Harm, HarmId};
+use crate::harm::{Consent, Harm, HarmId};
 use crate::operations::Command;
 use crate::time::short_duration;
 use crate::topics::description::partition_sizes;
@@ -42,7 +42,7 @@ pub struct Outline<'a> {
 
 impl Outline<'_> {
     /// About what the record takes in a batch.
-    pub(super) fn bytes(&self) -> u64 {
+    fn bytes(&self) -> u64 {
         let key = self.key.unwrap_or_default();
 
         (key.len() + self.value.len() + self.header_bytes) as u64 + RECORD_OVERHEAD_BYTES
@@ -263,12 +263,22 @@ impl Target {
         Some(self.harm_of_limit(HarmId::OVER_RETENTION, effect, RETENTION_BYTES))
     }
 
-    fn harm_of_limit(&self, id: HarmId, effect: String, config: &str) -> Harm {
-        let command = Command::new("configs set")
-            .word(&self.topic)
-            .word(format!("{config}=-1"));
+    /// For records that were too large for `retention.bytes`, and have been sent.
+    pub fn overflow(&self, consent: &Consent) -> Finding {
+        Finding::Overflowed {
+            topic: self.topic.clone(),
+            command: consent.on_cluster(self.command_to_lift(RETENTION_BYTES)),
+        }
+    }
 
-        Harm::new(id, effect, "let the topic keep them").with_command(command)
+    fn harm_of_limit(&self, id: HarmId, effect: String, config: &str) -> Harm {
+        Harm::new(id, effect, "let the topic keep them").with_command(self.command_to_lift(config))
+    }
+
+    fn command_to_lift(&self, config: &str) -> Command {
+        Command::new("configs set")
+            .word(&self.topic)
+            .word(format!("{config}=-1"))
     }
 
     async fn expire(&mut self, retention_ms: i64, is_assumed: bool) -> Option<Harm> {

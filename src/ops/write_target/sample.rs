@@ -4,20 +4,25 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::{ControlFlow, Range};
 use std::time::Duration;
 
+use kt_client::ApiError;
 use kt_client::consumer::{Assignment, Consumer, Event, Settings, Start};
 use kt_formats::TopicPartition;
 use kt_formats::check::Truth;
 use kt_formats::record::Record;
+use kt_formats::wire::ErrorCode;
 
-use super::Target;
+use super::key_homes::KeyHomes;
 use super::key_layout::KeySample;
+use super::{Facts, Target};
 use crate::records::last::{self, Wanted};
 use crate::records::{self, LeaderTimeouts, OwnedRecord, Partitions, Reader, Selection, Span, Times};
+use crate::time::short_duration;
 
 const SAMPLED_RECORDS: usize = 10;
 const SAMPLE_TIMEOUT: Duration = Duration::from_secs(10);
-/// The bit of `AclOperation.READ` in a topic's authorized operations.
-const READ: i32 = 1 << 3;
+/// The sample of a compacted topic also has to show where its keys are, and a write is refused without it.
+const SAMPLED_KEYS: usize = 64;
+const KEYS_TIMEOUT: Duration = Duration::from_secs(30);
 
 const MAX_PARTITIONS: usize = 16;
 /// At each end of a partition. The markers of transactions take offsets too.
@@ -29,6 +34,21 @@ const FETCH_BYTES: &str = "65536";
 
 /// The offsets that each partition has.
 pub type Extents = BTreeMap<TopicPartition, Range<i64>>;
+
+/// What reading the topic's last records has brought.
+#[derive(Debug)]
+pub(super) enum Sampled {
+    Records {
+        /// The oldest comes first.
+        records: Vec<OwnedRecord>,
+        /// Whether the topic has no others.
+        is_complete: bool,
+    },
+    /// This user may not read the topic, or cannot describe it.
+    Denied,
+    /// With the reason.
+    Failed(String),
+}
 
 impl Target {
     /// What the topic's name and last records say about its cleanup policy, for a user who may not read its configs.
@@ -119,9 +139,7 @@ impl Target {
     }
 
     async fn find_keys_at_ends(&mut self) -> Option<(KeySample, usize)> {
-        let admin = self.admin().await?;
-        let found = Partitions::with(&admin, &self.props, &self.topic, LeaderTimeouts::default()).await;
-        let mut partitions = found.ok()?;
+        let mut partitions = self.partitions().await.ok()?;
         partitions.set("max.partition.fetch.bytes", FETCH_BYTES);
 
         let (mut spans, gaps) = records::Range::ALL.spans(&mut partitions).await.ok()?;
@@ -150,38 +168,93 @@ impl Target {
         Some((keys, count))
     }
 
-    /// `None` if they cannot be read. Only the first call asks the cluster.
+    /// The oldest comes first. `None` if they cannot be read.
     pub(super) async fn last_records(&mut self) -> Option<&[OwnedRecord]> {
-        if !self.is_sampled {
-            self.is_sampled = true;
-            self.sample = self.read_last(SAMPLED_RECORDS).await;
+        match self.sample().await {
+            Sampled::Records { records, .. } => Some(&records[records.len().saturating_sub(SAMPLED_RECORDS)..]),
+            Sampled::Denied | Sampled::Failed(_) => None,
         }
-
-        self.sample.as_deref()
     }
 
-    /// The oldest comes first. `None` if they cannot be read in time.
-    pub(super) async fn read_last(&mut self, count: usize) -> Option<Vec<OwnedRecord>> {
-        tokio::time::timeout(SAMPLE_TIMEOUT, self.find_last(count)).await.ok()?
+    /// Only the first call asks the cluster.
+    pub(super) async fn sample(&mut self) -> &Sampled {
+        let sample = match self.sample.take() {
+            Some(sample) => sample,
+            None => self.read_sample().await,
+        };
+
+        self.sample.insert(sample)
     }
 
-    async fn find_last(&mut self, count: usize) -> Option<Vec<OwnedRecord>> {
-        let admin = self.admin().await?;
-        let with_operations = true;
-        let topics = [self.topic.clone()];
-        let (_, described) = admin.describe_topics(&topics, with_operations).await.pop()?;
-
+    async fn read_sample(&mut self) -> Sampled {
         // A denied request would show up in the cluster's audit log.
-        let operations = described.ok()?.authorized_operations;
-        if operations != i32::MIN && operations & READ == 0 {
-            return None;
+        let Some(facts) = self.facts().await.filter(|facts| facts.may_read) else {
+            return Sampled::Denied;
+        };
+
+        let limit = if facts.can_split_keys() {
+            KEYS_TIMEOUT
+        } else {
+            SAMPLE_TIMEOUT
+        };
+        let sample = match tokio::time::timeout(limit, self.find_last(facts)).await {
+            Ok(Ok(sample)) => sample,
+            Ok(Err(e)) if e.code == ErrorCode::TOPIC_AUTHORIZATION_FAILED => Sampled::Denied,
+            Ok(Err(e)) => Sampled::Failed(e.text().to_string()),
+            Err(_) => Sampled::Failed(format!(
+                "no response within {}",
+                short_duration(limit.as_millis() as i64)
+            )),
+        };
+
+        if let Sampled::Records { records, is_complete } = &sample
+            && facts.can_split_keys()
+        {
+            self.key_homes = KeyHomes::of(records, *is_complete, facts.partitions);
+        }
+        sample
+    }
+
+    async fn find_last(&mut self, facts: Facts) -> Result<Sampled, ApiError> {
+        let mut partitions = self.partitions().await?;
+        let (mut spans, mut gaps) = records::Range::ALL.spans(&mut partitions).await?;
+        spans.retain(|span| span.end > Some(span.start));
+
+        // Any partition shows the format of the records, but each has other keys.
+        let mut count = SAMPLED_KEYS;
+        let mut is_complete = gaps.is_empty();
+        if !facts.can_split_keys() {
+            count = SAMPLED_RECORDS;
+            is_complete &= spans.len() <= MAX_PARTITIONS;
+            spans.truncate(MAX_PARTITIONS);
         }
 
-        let partitions = Partitions::with(&admin, &self.props, &self.topic, LeaderTimeouts::default()).await;
-        let selection = Selection::default();
-        let found = last::find(partitions.ok()?, count, &selection).await;
+        let numbers = BTreeSet::from_iter(spans.iter().map(|span| span.partition.partition));
+        partitions.retain(|number| numbers.contains(&number));
 
-        Some(found.ok()?.records)
+        let selection = Selection::default();
+        let mut found = last::find_in(partitions, spans, Wanted::InTotal(count), Times::ALL, &selection).await?;
+        is_complete &= found.gaps.is_empty() && found.records.len() < count;
+
+        gaps.append(&mut found.gaps);
+        if let (Some(gap), []) = (gaps.first(), &found.records[..]) {
+            return Ok(Sampled::Failed(gap.to_string()));
+        }
+        Ok(Sampled::Records {
+            records: found.records,
+            is_complete,
+        })
+    }
+
+    /// The reader sees what is on the brokers' disks, also behind an open transaction.
+    pub(super) async fn partitions(&mut self) -> Result<Partitions, ApiError> {
+        let mut props = self.props.clone();
+        props.set("isolation.level", "read_uncommitted");
+
+        match &self.admin {
+            Some(admin) => Partitions::with(admin, &props, &self.topic, LeaderTimeouts::default()).await,
+            None => Partitions::of_topics(&props, std::slice::from_ref(&self.topic), LeaderTimeouts::default()).await,
+        }
     }
 }
 

@@ -27,6 +27,7 @@ pub(super) fn open(feed: &Feed, splitting: Splitting, props: &Properties, behavi
         Feed::Stdin => None,
         Feed::File(path) => Some(path),
         Feed::Files(paths) => return open_files(paths, props),
+        Feed::Tombstones => return Ok(open_nothing(props)),
     };
 
     let name = path.map_or_else(|| stdin::NAME.to_owned(), |path| path.display().to_string());
@@ -57,6 +58,19 @@ pub(super) fn open(feed: &Feed, splitting: Splitting, props: &Properties, behavi
         total_bytes,
         rereadable,
     })
+}
+
+/// An input with one empty value, in whose place the parser makes its records.
+fn open_nothing(props: &Properties) -> Opened {
+    let reads_like_java = false;
+    let bytes = Box::new(std::io::empty());
+
+    Opened {
+        input: Input::new(bytes, String::new(), Splitting::Whole, props, reads_like_java),
+        origin: Origin::Pipe,
+        total_bytes: None,
+        rereadable: None,
+    }
 }
 
 fn open_files(paths: &[PathBuf], props: &Properties) -> CliResult<Opened> {

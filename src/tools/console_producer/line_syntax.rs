@@ -10,9 +10,9 @@ use kt_frame::cluster::{Target, properties_file};
 use kt_frame::records::formats::{FormatArgs, HEADING};
 use kt_frame::{CliError, CliResult, Dialect, Ui};
 use kt_lines::format::Format;
-use kt_lines::producer::{Fixed, Splitting};
+use kt_lines::producer::{Fixed, KeyField, Splitting};
 use kt_ops::harm::{Harm, HarmId};
-use kt_ops::spelling;
+use kt_ops::{spelling, time};
 
 use super::csv_args::CsvArgs;
 use super::{Feed, Syntax};
@@ -44,6 +44,19 @@ pub(super) struct SyntaxArgs {
     /// The key of every record.
     #[arg(short, long, value_name = "KEY", conflicts_with = "key_separator")]
     key: Option<String>,
+    /// Take each key from this field of the JSON value, such as id or customer.id.
+    #[arg(long, value_name = "PATH", conflicts_with_all = ["key", "key_separator", "key_column"])]
+    key_field: Option<KeyField>,
+    /// Erase the key of --key: search the topic, and write a tombstone to each partition that has it. Reads no input.
+    #[arg(
+        long,
+        requires = "key",
+        conflicts_with_all = ["file", "files", "input_format", "record_delimiter", "failed_lines", "key_separator", "key_field", "key_column"]
+    )]
+    tombstone: bool,
+    /// The timestamp of every record, such as 2026-11-21T09:00:00Z, '2h ago' or milliseconds since 1970.
+    #[arg(long, value_name = "TIME", value_parser = parse_timestamp)]
+    timestamp: Option<i64>,
     /// A header of every record. Repeatable.
     #[arg(short = 'H', long, value_name = "NAME=VALUE", value_parser = parse_header)]
     header: Vec<Header>,
@@ -75,8 +88,22 @@ fn parse_header(text: &str) -> Result<Header, InvalidValue> {
     Ok((name.to_owned(), Some(value.into())))
 }
 
+/// A number is read like the timestamp of a JSON line.
+fn parse_timestamp(text: &str) -> Result<i64, String> {
+    let now = chrono::Utc::now();
+
+    match text.trim().parse() {
+        Ok(number) => time::record_timestamp(number, now),
+        Err(_) => time::parse_time(text, now),
+    }
+}
+
 impl SyntaxArgs {
     pub fn feed(&self) -> Feed {
+        if self.tombstone {
+            return Feed::Tombstones;
+        }
+
         match (&self.input.file, &self.input.files[..]) {
             (Some(path), _) if kt_formats::text::stdin::is_named_by(path) => Feed::Stdin,
             (Some(path), _) => Feed::File(path.clone()),
@@ -97,6 +124,10 @@ impl SyntaxArgs {
             return Err(CliError::usage("--key cannot be used with parse.key=true"));
         }
 
+        if self.key_field.is_some() && parses_key(&reader_props) {
+            return Err(CliError::usage("--key-field cannot be used with parse.key=true"));
+        }
+
         self.input.warn_of_unused(ui)?;
 
         let mut syntax = Syntax::new(ui, reader_props, confluent)?;
@@ -104,7 +135,10 @@ impl SyntaxArgs {
         self.input.configure(&mut syntax, self.formats)?;
         syntax.fixed = Fixed {
             key: self.key,
+            key_field: self.key_field,
             partition: self.partition,
+            timestamp: self.timestamp,
+            tombstone_partitions: Vec::new(),
             headers: self.header,
             // With Kafka's `parse.key=true`, a blank line stays an error.
             forgives_blank_lines: self.key_separator.is_some(),

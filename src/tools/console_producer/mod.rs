@@ -14,6 +14,7 @@ pub(crate) mod receipts;
 mod report;
 pub mod script;
 mod session;
+mod tombstones;
 pub(crate) mod tuning;
 pub(crate) mod tuning_args;
 
@@ -30,7 +31,7 @@ use kt_frame::{CliError, CliResult, Ui};
 use kt_lines::format::{self, Format, Formats, Setup, Writer};
 use kt_lines::guard::Guard;
 use kt_lines::producer::{Csv, Fixed, Interrupt, LineReader, Parser, Sender, Settings, Splitting};
-use kt_ops::harm::Harm;
+use kt_ops::harm::{Harm, HarmId};
 use kt_ops::write_target::Target as TopicCheck;
 use tokio::sync::Notify;
 
@@ -66,6 +67,8 @@ pub(crate) enum Feed {
     File(PathBuf),
     /// Each is one record.
     Files(Vec<PathBuf>),
+    /// There is no input. The fixed key gets its tombstones.
+    Tombstones,
 }
 
 impl Feed {
@@ -188,7 +191,10 @@ pub(crate) async fn run(ui: &mut Ui, target: &Target, request: Produce) -> CliRe
     let given = &request.tuning.given(target)?;
     let props = request.tuning.producer_props(target, &request.delivery, is_typed)?;
 
-    if request.behavior.checks_target && !TopicCheck::may_be_created(&props) {
+    let erases_key = matches!(request.feed, Feed::Tombstones);
+    if erases_key {
+        reading::ensure_exists(&props, &request.topic, request.syntax.fixed.partition).await?;
+    } else if request.behavior.checks_target && !TopicCheck::may_be_created(&props) {
         reading::ensure_exists(&props, &request.topic, None).await?;
     }
 
@@ -212,6 +218,11 @@ pub(crate) async fn run(ui: &mut Ui, target: &Target, request: Produce) -> CliRe
         guard.permit(line_syntax::misplaced_properties(target, &syntax))?;
         guard.permit(syntax.harms.iter().cloned())?;
 
+        // The search for the key's partitions knows better than a sample.
+        if erases_key {
+            guard.skip(HarmId::SPLIT_KEYS);
+        }
+
         // A schema would be registered under the wrong name. On a terminal, the reader of lines would take the answer.
         let may_register = syntax.formats.has_files() || syntax.confluent.is_some();
         if (may_register || is_typed) && !guard.saves_failures {
@@ -219,7 +230,8 @@ pub(crate) async fn run(ui: &mut Ui, target: &Target, request: Produce) -> CliRe
                 .reader_props
                 .get("parse.key")
                 .is_some_and(|flag| flag.eq_ignore_ascii_case("true"));
-            guard.expects_keys = parses_keys || syntax.is_json || syntax.fixed.key.is_some();
+            let sets_keys = syntax.fixed.key.is_some() || syntax.fixed.key_field.is_some();
+            guard.expects_keys = parses_keys || syntax.is_json || sets_keys;
             guard.check_name().await?;
         }
     }
@@ -250,6 +262,13 @@ pub(crate) async fn run(ui: &mut Ui, target: &Target, request: Produce) -> CliRe
 
     let mut engine = request.tuning.engine(target, &props, &settings)?;
 
+    let mut erasure = None;
+    if erases_key {
+        let planned = tombstones::plan(ui, &props, &request.topic, &syntax.fixed, &writer).await?;
+        syntax.fixed.tombstone_partitions.clone_from(&planned.partitions);
+        erasure = Some(planned);
+    }
+
     let is_by_lines = syntax.splitting == Splitting::Lines;
     let is_interactive = is_typed && is_by_lines && ui.out_is_for_people() && !settings.holds_back;
     let prints_receipts = is_interactive || request.prints_receipts;
@@ -273,7 +292,7 @@ pub(crate) async fn run(ui: &mut Ui, target: &Target, request: Produce) -> CliRe
         splitting: syntax.splitting.clone(),
         dialogue: None,
         is_sync: request.is_sync,
-        numbers_bad_lines: syntax.is_json || syntax.formats.has_any(),
+        numbers_bad_lines: syntax.is_json || syntax.formats.has_any() || syntax.fixed.key_field.is_some(),
     };
     let parser = Parser {
         reader: syntax.reader,
@@ -285,7 +304,12 @@ pub(crate) async fn run(ui: &mut Ui, target: &Target, request: Produce) -> CliRe
         splitting: syntax.splitting,
         skips_blank_lines: !request.behavior.reads_like_java,
     };
-    session.run(ui, parser).await
+    session.run(ui, parser).await?;
+
+    match &erasure {
+        Some(erasure) => tombstones::report(ui, erasure),
+        None => Ok(()),
+    }
 }
 
 /// Whether the producer needs a producer id, but none for transactions.

@@ -22,6 +22,10 @@ pub(crate) static COMMAND: Command = Command {
             "echo hello | kt produce orders -k alice -H source=shop -p 0",
             "Set the key, a header and the partition",
         ),
+        (
+            "kt produce orders -k alice --tombstone",
+            "Erase a key from a compacted topic",
+        ),
     ],
     shapes: &[&console_producer::receipts::WRITTEN],
     effect: Effect::Other,

@@ -134,6 +134,15 @@ impl Session<'_> {
             )?;
         }
 
+        let mut overflow = Ok(());
+        if let Some(guard) = &mut self.guard
+            && stop.is_none()
+            && !signal.is_requested()
+            && self.sender.failures.is_empty()
+        {
+            overflow = guard.check_end().await;
+        }
+
         let receipts = self.feedback.receipts.finish(ui);
         self.print_summary(ui, signal.is_requested())?;
         if let Some(file) = failed_lines {
@@ -141,7 +150,8 @@ impl Session<'_> {
             self.save_failed_lines(ui, file, has_ended_early, &mut signal).await?;
         }
 
-        match (self.conclude(ui, stop), shortfall) {
+        let end = self.conclude(ui, stop).and_then(|()| Ok(overflow?));
+        match (end, shortfall) {
             (Ok(()), None) if was_recreated => Err(CliError::reported()),
             (Ok(()), None) => receipts.map_err(|e| {
                 CliError::failed(format!(
@@ -294,7 +304,7 @@ impl Session<'_> {
                 exit = signal.requested() => return Ok(Some(Stop::Signal(exit))),
             };
             if let Some(guard) = &mut self.guard {
-                guard.check_creation(&self.sender, &records);
+                guard.check_sent(&self.sender, records);
                 guard
                     .take_notes(&self.sender)
                     .iter()

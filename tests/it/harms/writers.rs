@@ -23,7 +23,7 @@ pub const ROWS: &[Row] = &[
         harmful: "kt produce t --file large",
         has_dry_run: false,
         state: END_OFFSETS,
-        healthy: "cat large | kt produce t",
+        healthy: "head -100 large | kt produce t",
     },
     // No default partitioner puts these keys into partitions 0 and 1 by turns.
     Row {
@@ -32,7 +32,7 @@ pub const ROWS: &[Row] = &[
         setup: r#"kt topics create t --partitions 3 --config cleanup.policy=compact
                   kt topics create same --partitions 2 --config cleanup.policy=compact
                   for n in $(seq 40); do
-                      echo "{\"partition\":$((n % 2)),\"offset\":$n,\"key\":\"$n\",\"value\":\"v\"}"
+                      echo "{\"partition\":$((n % 2)),\"offset\":$n,\"key\":\"$((n * n / 3))-$n\",\"value\":\"v\"}"
                   done > export"#,
         harmful: "kt produce t --input-format jsonl --file export",
         has_dry_run: false,
@@ -232,6 +232,68 @@ fn a_file_is_refused_if_it_would_be_deleted_with_a_segment_that_is_nearly_full()
 
     user.succeed("kt produce empty --file file");
     user.fail("kt produce t --file file", "--accept over-retention");
+}
+
+#[test]
+fn a_pipe_that_ends_after_overflowing_its_topic_fails() {
+    let (user, _broker) = User::with_broker("");
+    user.succeed("kt topics create t --partitions 1 --config retention.bytes=1MiB --config segment.bytes=1MiB");
+    let load = "seq -f %0999g 3000 | kt produce t";
+
+    user.succeed(&format!("{load} --accept over-retention && {load} -z zstd"));
+    user.fail(
+        &load.replace("produce", "console-producer"),
+        "deletes its first records",
+    );
+    let error = user.fail(load, "deletes its first records");
+
+    let advice = error.lines().find_map(|line| line.split_once("if they are gone: "));
+    user.succeed(&format!("{} && {load}", advice.unwrap().1));
+}
+
+#[test]
+fn records_that_name_their_partitions_do_not_split_keys() {
+    let (user, _broker) = User::with_broker("");
+    user.succeed(
+        "kt topics create source t --partitions 3 --config cleanup.policy=compact && seq -f k%g:v 30 > keys && \
+         kt produce source -K : < keys && kt produce t -K : -X partitioner=fnv1a < keys",
+    );
+
+    user.succeed("kt consume source --jq '{partition, key, value}' > lines");
+    user.fail("kt produce t --input-format jsonl < lines", "--accept split-keys");
+    user.warn(
+        "kt consume source -o jsonl | kt produce t --input-format jsonl",
+        "another partitioner",
+    );
+
+    assert_eq!(user.succeed("kt consume t").lines().count(), 60);
+    assert_eq!(user.succeed(r"kt consume t -f '%k %p\n' | sort -u").lines().count(), 30);
+}
+
+#[test]
+fn generated_keys_are_not_split() {
+    let (user, _broker) = User::with_broker("--topic t:3:1:cleanup.policy=compact");
+    let generate = r#"kt datagen t --sample '{"a":1}' --keys 30 -n 100"#;
+
+    user.succeed(&format!("{generate} -X partitioner=consistent_random"));
+
+    user.fail(generate, "-X partitioner=consistent_random");
+    user.succeed(&format!("{generate} -X partitioner=consistent_random"));
+}
+
+#[test]
+fn json_among_schema_ids_is_refused_without_a_registry() {
+    let (user, _broker) = User::with_broker("--topic typed:1 --topic plain:1");
+    user.succeed("echo 000000000102 | kt produce typed --value-format hex");
+    let json = r#"echo '{"a":1}' | kt produce"#;
+
+    user.fail(&format!("{json} typed"), "--accept missing-schema");
+    user.fail(r#"kt datagen typed --sample '{"a":1}' -n 1"#, "--accept missing-schema");
+    assert_eq!(user.succeed("kt get-offsets --topic typed"), "typed:0:1\n");
+
+    user.succeed(&format!(
+        "{json} typed --value-format string && {json} plain && {json} plain"
+    ));
 }
 
 #[test]

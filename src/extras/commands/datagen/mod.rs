@@ -23,7 +23,7 @@ use kt_frame::{CliError, CliResult, Ui};
 use kt_lines::format::{self, Formats};
 use kt_ops::harm::HarmId;
 use kt_ops::records::path::Part;
-use kt_ops::write_target::{Intent, Target};
+use kt_ops::write_target::{Intent, Outline, Target};
 use kt_schemas::record::Dialect;
 use kt_schemas::value::Value;
 use serde_json::json;
@@ -146,6 +146,9 @@ impl Verb for Args {
             oldest_ms: request.oldest_ms(),
         };
         check.admit(intent, is_new, &ui.consent()).await?;
+        if !is_new && ui.consent().checks(HarmId::SPLIT_KEYS) {
+            check_keys(ui, &mut check, generator.clone(), options.count).await?;
+        }
 
         let settings = producer::Options {
             creates_topics: Some(connect_deadline::limit(&ui.common, &clients.props)?),
@@ -184,6 +187,25 @@ impl Verb for Args {
         }
         write(ui, producer, &topic, generator, request.options.count, request.rate).await
     }
+}
+
+/// Shows the target the keys that a copy of the generator makes first.
+async fn check_keys(ui: &Ui, target: &mut Target, mut generator: Generator, count: Option<u64>) -> CliResult {
+    const CHECKED_KEYS: u64 = 200;
+
+    let mut keys = Vec::new();
+    for _ in 0..count.unwrap_or(u64::MAX).min(CHECKED_KEYS) {
+        keys.extend(generator.make().map_err(failed)?.key.map(Vec::from));
+    }
+
+    let outlines = keys.iter().map(|key| Outline {
+        key: Some(key),
+        ..Outline::default()
+    });
+    if let Some(harm) = target.check_keys(outlines).await {
+        ui.consent().permit(harm)?;
+    }
+    Ok(())
 }
 
 /// Connects if the records go to a topic, or if a rule takes its values from one. Replaces such rules with the values.

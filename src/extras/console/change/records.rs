@@ -3,7 +3,7 @@
 use kt_formats::TopicPartition;
 use kt_ops::operations::Command;
 use kt_ops::plan::send::{SendRecord, choose_partition};
-use kt_ops::write_target::Target;
+use kt_ops::write_target::{Outline, Target};
 use maud::{Markup, html};
 use serde_json::json;
 
@@ -57,8 +57,20 @@ pub(super) async fn produce(visit: &Visit) -> Result<Proposal, Failure> {
     let sent = [("key", &sent_key), ("value", &sent_value)];
 
     let admin = visit.cluster.admin().await?;
-    let partition = choose_partition(&admin, topic, params.number("partition")?, sent_key.bytes.as_deref()).await?;
-    let findings = Target::new(&admin, topic)
+    let named_partition = params.number("partition")?;
+    let partition = choose_partition(&admin, topic, named_partition, sent_key.bytes.as_deref()).await?;
+
+    let mut target = Target::new(&admin, topic);
+    let outline = Outline {
+        partition: named_partition,
+        key: sent_key.bytes.as_deref(),
+        value: sent_value.bytes.as_deref().unwrap_or_default(),
+        ..Outline::default()
+    };
+    if let Some(harm) = target.check_keys([outline]).await {
+        visit.consent().permit(harm)?;
+    }
+    let findings = target
         .check_record(sent_key.bytes.as_deref(), sent_value.bytes.as_deref())
         .await;
 

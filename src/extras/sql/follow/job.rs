@@ -39,6 +39,8 @@ pub struct Job {
     /// A job counts only the timestamps of its records: a topic with a size limit is meant to drop its old ones.
     /// `None` if the target keeps all that the source keeps, or has the retention that the statement names.
     pub target_check: Option<tokio::sync::Mutex<write_target::Target>>,
+    /// `None` if the job has created its target, or the user accepts split keys.
+    pub key_check: Option<tokio::sync::Mutex<write_target::Target>>,
     pub has_aggregates: bool,
     /// False only if a job without aggregates cannot have one, for example for lack of permissions.
     pub has_state_topic: bool,
@@ -365,6 +367,12 @@ impl Job {
             .pipeline
             .step(chunks, &shift.feed, |rows| self.sink.encode(rows))?
         {
+            if let Some(check) = &self.key_check
+                && let Some(harm) = check.lock().await.check_keys(records.keys()).await
+            {
+                self.following.consent.permit(harm)?;
+            }
+
             let transaction = self.transaction_for(records.source_partition(), &mut work, producer);
             transaction.written += self
                 .sink

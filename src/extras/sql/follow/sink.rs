@@ -202,6 +202,27 @@ pub struct Records {
 }
 
 impl Records {
+    /// Their keys, for the check of a compacted target.
+    pub fn keys(&self) -> impl Iterator<Item = Outline<'_>> + Send {
+        let count = self
+            .carried
+            .as_ref()
+            .map_or(self.values.len(), |carried| carried.keys.len());
+        let deleted = self.deleted.iter().map(Option::as_deref);
+
+        deleted.chain((0..count).map(|row| self.key(row))).map(|key| Outline {
+            key,
+            ..Outline::default()
+        })
+    }
+
+    fn key(&self, row: usize) -> Option<&[u8]> {
+        match &self.keys {
+            Some(keys) => keys[row].as_deref(),
+            None => key_at(self.carried.as_ref()?, row),
+        }
+    }
+
     pub fn source_partition(&self) -> i32 {
         self.carried.as_ref().map_or(0, |carried| carried.partition.partition)
     }
@@ -291,10 +312,7 @@ impl Sink {
         let count = carried.map_or(records.values.len(), |carried| carried.keys.len());
         let mut values = records.values.iter();
         for row in 0..count {
-            let key = match &records.keys {
-                Some(keys) => keys[row].as_deref(),
-                None => carried.and_then(|carried| key_at(carried, row)),
-            };
+            let key = records.key(row);
             let value = match carried.is_some_and(|carried| carried.tombstones.value(row)) {
                 true => None,
                 false => values.next().and_then(Option::as_deref),

@@ -151,6 +151,14 @@ impl Session {
         Ok(self.options.consent.permit(harm.with_command(command))?)
     }
 
+    /// The check that rows go where a compacted topic has their keys, unless the user accepts that they do not.
+    pub(super) async fn key_check(&self, topic: &str) -> Result<Option<Target>> {
+        let admin = self.cluster.admin().await?;
+        let is_wanted = self.options.consent.checks(HarmId::SPLIT_KEYS);
+
+        Ok(is_wanted.then(|| Target::new(admin, topic)))
+    }
+
     /// The check of a job's rows against the retention of its target, unless that can delete only what is meant to go.
     pub(super) async fn age_check(&self, writing: &Writing, source: &str) -> Result<Option<Target>> {
         if !self.options.consent.checks(HarmId::EXPIRED_RECORDS) {

@@ -147,6 +147,8 @@ impl Session {
         let saved = Checkpoint::peek(&self.cluster, &id).await?;
         let has_state_topic = self.ensure_state_topic(&group, replicas, has_aggregates).await?;
 
+        let key_check = self.key_check(&target.topic).await?.filter(|_| !is_target_new);
+
         let line = format!("job {id} reads {source} and writes {}, as group {group}", target.topic);
         let job = Job {
             id,
@@ -154,6 +156,7 @@ impl Session {
             following,
             sink,
             target_check: self.age_check(&writing, &source).await?.map(Into::into),
+            key_check: key_check.map(Into::into),
             has_aggregates,
             has_state_topic,
             fingerprint: fingerprint(&writing.query, has_aggregates),
@@ -223,6 +226,7 @@ impl Session {
         let (admin, sink) = (self.cluster.admin().await?, self.sink(&target, mapping).await?);
         let mut producer = Producer::start(admin.clone(), producer::Options::default()).await?;
         let to = producer.destination(&sink.topic, None).await?;
+        let mut key_check = self.key_check(&sink.topic).await?;
         let (mut outbox, mut written) = (producer.outbox(), 0);
         for rows in self
             .batches(planned.plan, &self.new_run(false))
@@ -234,6 +238,12 @@ impl Session {
                 rows,
                 origin: Origin::Values,
             })?;
+
+            if let Some(check) = &mut key_check
+                && let Some(harm) = check.check_keys(encoded.keys()).await
+            {
+                self.options.consent.permit(harm)?;
+            }
             sink.add(&encoded, &to, &mut outbox, None)?;
         }
         producer.write_all(outbox).await?;

@@ -42,7 +42,8 @@ pub(super) struct Head {
 }
 
 /// Where the table begins, and how its cells are separated.
-pub(super) struct Layout {
+#[derive(Debug)]
+pub struct Layout {
     pub start: usize,
     pub separator: u8,
     /// Whether the user or the file names the separator.
@@ -50,6 +51,21 @@ pub(super) struct Layout {
     /// Whether the header has blanks after separators, which then belong to no cell.
     pub has_blanks: bool,
     pub title: Option<String>,
+}
+
+impl Layout {
+    /// Finds the table in the start of a file, for a reader that has its own parser. `None` if there is no row.
+    ///
+    /// # Errors
+    /// The header or its separator is unclear.
+    pub fn find(start: &[u8], separator: Option<u8>) -> Result<Option<Self>, CsvError> {
+        let mut head = Head::new(separator);
+        head.add(&start[..start.len().min(2 * MAX_BYTES)]);
+        head.add(b"\n");
+
+        let has_ended = true;
+        head.layout(&Csv::default(), has_ended)
+    }
 }
 
 enum Search {

@@ -15,6 +15,7 @@ use kt_formats::text::Block;
 
 pub use self::cells::{CellType, EmptyCell, Fields};
 use self::head::Head;
+pub use self::head::Layout;
 use self::header::Header;
 use self::quotes::Quotes;
 use super::Error;

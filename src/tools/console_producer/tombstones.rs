@@ -1,0 +1,45 @@
+//! `--tombstone`: finds the partitions of a key before the producer starts, and says what the tombstones achieve.
+
+use kt_client::props::Properties;
+use kt_frame::ui::progress::Work;
+use kt_frame::{CliError, CliResult, Ui};
+use kt_lines::format::Writer;
+use kt_lines::producer::{Fixed, Record};
+use kt_ops::write_target::{Erasure, Target};
+
+pub(super) async fn plan(
+    ui: &Ui,
+    props: &Properties,
+    topic: &str,
+    fixed: &Fixed,
+    writer: &Writer,
+) -> CliResult<Erasure> {
+    let mut record = Record {
+        key: fixed.key.clone().map(String::into_bytes),
+        ..Record::default()
+    };
+    writer.write(&mut record).map_err(CliError::failed)?;
+    let key = record.key.unwrap_or_default();
+
+    let mut target = Target::of_client(props, topic);
+    target.request_facts().await;
+
+    let bar = ui.progress(Work::Described(0));
+    let show = |done, total| bar.describe(done, total, format!("searching {topic} for the key"));
+    let search = target.search_key(&key, &show).await;
+    drop(bar);
+
+    Ok(target.plan_erasure(search, fixed.partition, &ui.consent()).await?)
+}
+
+/// Call this once the tombstones are written.
+pub(super) fn report(ui: &mut Ui, erasure: &Erasure) -> CliResult {
+    for note in erasure.notes() {
+        ui.print_err(&note)?;
+    }
+
+    match erasure.shortfall() {
+        Some(why) => Err(CliError::failed(why)),
+        None => Ok(()),
+    }
+}
