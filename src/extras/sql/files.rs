@@ -10,6 +10,7 @@ use datafusion::arrow::datatypes::Schema;
 use datafusion::catalog::TableProvider;
 use datafusion::prelude::{CsvReadOptions, JsonReadOptions, ParquetReadOptions, SessionContext};
 use kt_formats::text;
+use kt_lines::producer::{CsvError, CsvLayout};
 use kt_schemas::kind::Kind;
 use serde_json::value::RawValue;
 use tempfile::TempPath;
@@ -92,7 +93,8 @@ async fn read(context: &SessionContext, path: &str) -> Result<(Arc<dyn TableProv
         let schema = blocking(move || json::exact_schema(&own, is_array, &inferred)).await?;
         context.read_json(place, options.schema(&schema)).await?
     } else {
-        let (delimiter, own) = (file.delimiter.unwrap_or_else(|| delimiter_of(start)), file.path.clone());
+        let delimiter = file.delimiter;
+        let own = file.path.clone();
         let schema = blocking(move || csv_schema(&own, delimiter)).await?;
         let options = CsvReadOptions::new()
             .file_extension("")
@@ -108,8 +110,8 @@ struct TextFile {
     path: PathBuf,
     copy: Option<TempPath>,
     start: Vec<u8>,
-    /// From Excel's first line `sep=;`.
-    delimiter: Option<u8>,
+    /// Only for CSV.
+    delimiter: u8,
 }
 
 impl TextFile {
@@ -120,11 +122,16 @@ impl TextFile {
         let (about, mut bytes) = (file.metadata().map_err(failed)?, Vec::new());
         if about.len() > text::MAX_FILE_BYTES as u64 {
             file.take(START_BYTES as u64).read_to_end(&mut bytes).map_err(failed)?;
+
+            let (header, delimiter) = find_table(&bytes, format)?;
+            if header > 0 {
+                refuse!("a file of this size must begin with the names of its columns; remove the lines above them");
+            }
             return Ok(Self {
                 path,
                 copy: None,
                 start: bytes,
-                delimiter: None,
+                delimiter,
             });
         }
         let bytes = text::read_to_limit(file, text::MAX_FILE_BYTES).map_err(failed)?;
@@ -132,10 +139,9 @@ impl TextFile {
         if format == FileFormat::Json {
             decoded = json_lines(&decoded).map_err(failed)?;
         }
-        let (delimiter, whole) = match decoded.as_bytes() {
-            [b's', b'e', b'p', b'=', delimiter, b'\r' | b'\n', rest @ ..] => (Some(*delimiter), rest),
-            whole => (None, whole),
-        };
+        let (header, delimiter) = find_table(decoded.as_bytes(), format)?;
+        let whole = &decoded.as_bytes()[header..];
+
         // Blank lines, and a spreadsheet's rows of empty cells.
         let is_blank = |line: &[u8]| line.iter().all(|b| b.is_ascii_whitespace() || DELIMITERS.contains(b));
         let lines = || whole.split_inclusive(|b| matches!(b, b'\n' | b'\r'));
@@ -179,16 +185,24 @@ fn json_lines(text: &str) -> serde_json::Result<String> {
     Ok(lines)
 }
 
-/// The one that splits the first line most. A comma wins a tie.
-fn delimiter_of(start: &[u8]) -> u8 {
-    let cells = |delimiter: &u8| {
-        csv::ReaderBuilder::new()
-            .delimiter(*delimiter)
-            .from_reader(start)
-            .byte_headers()
-            .map_or(0, csv::ByteRecord::len)
+/// Returns where the header of CSV begins, below any title, and its delimiter. A comma wins a tie.
+fn find_table(start: &[u8], format: FileFormat) -> Result<(usize, u8)> {
+    let found = match format {
+        FileFormat::Csv => match CsvLayout::find(start, None) {
+            Err(CsvError::UnclearSeparator(_)) => CsvLayout::find(start, Some(b',')),
+            found => found,
+        },
+        FileFormat::Json | FileFormat::Parquet => Ok(None),
     };
-    DELIMITERS.into_iter().max_by_key(cells).unwrap_or(b',')
+
+    match found {
+        Ok(layout) => Ok(layout.map_or((0, b','), |layout| (layout.start, layout.separator))),
+        Err(CsvError::UnclearTitle { first, second }) => refuse!(
+            "it is unclear whether '{first}' is the header, or a title above the header '{second}'; remove a title, or \
+             name the columns with single words"
+        ),
+        Err(e) => Err(failed(e)),
+    }
 }
 
 /// From all lines, so that a late cell cannot fail a query. The first has the names.
@@ -198,16 +212,6 @@ fn csv_schema(path: &Path, delimiter: u8) -> Result<Schema> {
         .from_path(path)
         .map_err(failed)?;
     let mut names = Vec::<String>::new();
-    if reader
-        .headers()
-        .map_err(failed)?
-        .iter()
-        .filter(|name| name.trim().is_empty())
-        .count()
-        > 1
-    {
-        refuse!("its first line must have the names of the columns; remove any title above them");
-    }
     for (n, heading) in (1..).zip(reader.headers().map_err(failed)?) {
         let mut name = Some(heading.trim())
             .filter(|name| !name.is_empty())

@@ -63,7 +63,9 @@ fn what_is_copied_comes_back() {
         ["a|VARCHAR", "b|DOUBLE", "c|DOUBLE"]
     );
     user.write("title.csv", "Report,,\na,b,c\n1,2,3\n");
-    user.sql_fails("", "select * from 'title.csv'", "remove any title");
+    assert_eq!(user.sql("", "select a, c from 'title.csv'"), ["1|3"]);
+    user.write("unclear.csv", "Report, January\nsku,n\n1,2\n");
+    user.sql_fails("", "select * from 'unclear.csv'", "remove a title");
     user.write("ragged.csv", "a,b\n1,2\n3\n");
     user.sql_fails("", "select * from 'ragged.csv'", "line: 3");
     user.sql_fails("", "select * from 'none.parquet'", "none.parquet: No such file");
