@@ -12,6 +12,7 @@ mod groups;
 mod in_flight;
 mod inputs;
 mod lost_responses;
+mod one_key;
 mod options;
 mod producing;
 mod ranges;
