@@ -8,7 +8,7 @@ use serde_json::{Map, Value, json};
 
 use crate::connect::Config;
 use crate::connect::status::{self, Connector, Instance};
-use crate::journal::Entry;
+use crate::journal::{Recorded, RunningMoves};
 use crate::lag::Group;
 use crate::plan::{Outcome, State, wording};
 use crate::reassign::planner::Move;
@@ -106,8 +106,9 @@ fn value(state: &State) -> Value {
     }
 }
 
-/// The row of a journal entry.
-pub fn entry(entry: &Entry) -> Value {
+/// The row of a journal entry. `running` are the moves of its cluster.
+pub fn recorded(recorded: &Recorded, running: &RunningMoves) -> Value {
+    let entry = &recorded.entry;
     let origin = &entry.origin;
     json!({
         "id": entry.id,
@@ -115,17 +116,11 @@ pub fn entry(entry: &Entry) -> Value {
         "cluster": origin.context.as_ref().unwrap_or(&origin.servers),
         "cluster_id": origin.cluster_id,
         "command": entry.command(),
-        "status": entry.status.name(),
+        "status": running.status_of(entry),
         "changes": entry.edits.len(),
         "summary": entry.edits.first().map(wording::line),
+        "user": recorded.user,
     })
-}
-
-/// The row of a journal entry, with the user who has made it.
-pub fn recorded(recorded: &crate::journal::Recorded) -> Value {
-    let mut row = entry(&recorded.entry);
-    row["user"] = json!(recorded.user);
-    row
 }
 
 pub fn acl(AclBinding { pattern, entry }: &AclBinding) -> Value {

@@ -7,10 +7,12 @@
 //! An entry is one append-only file, `NUMBER.jsonl`. Creating the file reserves the number, so parallel commands need
 //! no lock. This module defines the file format and reads entries. `draft` writes the entry of a running command,
 //! `attempts` marks the commands that left none, and `recorded` checks that an entry belongs to the cluster at hand.
+//! `running` asks that cluster which reassignments have not ended yet.
 
 mod attempts;
 mod draft;
 mod recorded;
+mod running;
 #[cfg(test)]
 mod tests;
 
@@ -27,6 +29,7 @@ pub use attempts::Attempt;
 pub use draft::Draft;
 pub(crate) use draft::Unwritten;
 pub use recorded::{Comparison, Recorded};
+pub use running::RunningMoves;
 
 /// The version of the format.
 const VERSION: u32 = 1;
@@ -110,7 +113,7 @@ pub struct Entry {
 }
 
 impl Status {
-    pub fn name(self) -> &'static str {
+    fn name(self) -> &'static str {
         match self {
             Self::Done => "done",
             Self::Unconfirmed => "unconfirmed",

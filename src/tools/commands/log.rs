@@ -1,13 +1,20 @@
 //! `kt log`: the changes that were made from this machine.
 
+use std::collections::HashMap;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use kt_client::net::route::Route;
+use kt_client::probe::Finding;
 use kt_frame::args::tool::Purpose;
-use kt_frame::cluster::Session;
 use kt_frame::cluster::changes::{self, JOURNAL_VARIABLE};
-use kt_frame::definition::{Command, Effect, Runtime, Verb};
+use kt_frame::cluster::{Access, Choice, ConnectionOptions, Session};
+use kt_frame::definition::{Command, Effect, Verb};
 use kt_frame::ui::edits;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::journal::{Journal, Recorded};
+use kt_ops::journal::{Entry, Journal, Recorded, RunningMoves};
 use kt_ops::rows;
 
 pub(crate) static COMMAND: Command = Command {
@@ -25,14 +32,13 @@ impl Verb for Args {
     type Request = Self;
 
     const CONNECTS: bool = false;
-    const RUNTIME: Runtime = Runtime::None;
 
     fn request(self, _: &Ui) -> CliResult<Self> {
         Ok(self)
     }
 
-    async fn run(ui: &mut Ui, _: &Session, args: Self) -> CliResult {
-        run(ui, &args)
+    async fn run(ui: &mut Ui, session: &Session, args: Self) -> CliResult {
+        run(ui, session, &args).await
     }
 }
 
@@ -55,13 +61,18 @@ pub static ENTRIES: Shape = Shape {
         table::text("command", "the command, without its options"),
         table::text(
             "status",
-            "done, unconfirmed if the command got no response, undone, or final if nothing can be restored",
+            "done, running while its partitions move, unconfirmed if the command got no response, undone, or final if nothing can be restored",
         ),
         table::number("changes", "how many things it changed"),
         table::text("summary", "the first of them").below_if_narrow(),
         table::text("user", "who made it: a user of this machine, or of a team's console").above_if_narrow(),
     ],
 };
+
+/// How long a cluster has to list its running moves. It may be gone, and the journal must still be readable.
+const ASKING_LIMIT: Duration = Duration::from_secs(5);
+/// An older reassignment counts as ended, so that the clusters of the past are not contacted for ever.
+const MAX_MOVE_AGE_MS: i64 = 30 * 86_400_000;
 
 /// # Errors
 /// It is off.
@@ -78,7 +89,7 @@ pub(super) fn recorded(journal: &Journal, id: u64) -> CliResult<Recorded> {
 
 /// # Errors
 /// The journal cannot be read, or has no such entry.
-pub fn run(ui: &mut Ui, args: &Args) -> CliResult {
+pub async fn run(ui: &mut Ui, session: &Session, args: &Args) -> CliResult {
     let journal = require(changes::journal()?)?;
     if let Some(id) = args.id {
         return edits::print_recorded(ui, recorded(&journal, id)?.entry.edits);
@@ -86,7 +97,90 @@ pub fn run(ui: &mut Ui, args: &Args) -> CliResult {
     let mut damaged = Vec::new();
     let ids = journal.ids()?.into_iter().rev();
     let entries = ids.filter_map(|id| journal.recorded(id).map_err(|e| damaged.push(e.to_string())).ok()?);
-    let entries = entries.take(args.last.unwrap_or(usize::MAX));
-    Sheet::of(&ENTRIES, entries.map(|entry| rows::recorded(&entry))).print(ui)?;
+
+    // A row is small, and an entry may be large. So only the entries whose rows depend on a cluster are kept.
+    let mut rows = Vec::new();
+    let mut reassignments: HashMap<Connection, Vec<(usize, Recorded)>> = HashMap::new();
+    let oldest_ms = chrono::Utc::now().timestamp_millis() - MAX_MOVE_AGE_MS;
+    for recorded in entries.take(args.last.unwrap_or(usize::MAX)) {
+        let position = rows.len();
+        rows.push(rows::recorded(&recorded, &RunningMoves::default()));
+
+        if recorded.entry.may_be_running() && recorded.entry.time_ms > oldest_ms {
+            let of_cluster = reassignments.entry(Connection::of(&recorded.entry)).or_default();
+            of_cluster.push((position, recorded));
+        }
+    }
+
+    let requests = reassignments
+        .keys()
+        .map(|connection| connection.running_moves(ui, session));
+    let responses = join_all(requests).await;
+
+    let mut notes = Vec::new();
+    for ((connection, entries), response) in reassignments.iter().zip(responses) {
+        let Some(running) = response else {
+            let ids = Vec::from_iter(entries.iter().map(|(_, recorded)| recorded.entry.id.to_string()));
+            notes.push(format!(
+                "note: cannot ask {} whether the partitions of {} are still moving",
+                connection.servers,
+                kt_client::wording::list("change", &ids)
+            ));
+            continue;
+        };
+
+        for (position, recorded) in entries {
+            rows[*position] = rows::recorded(recorded, &running);
+        }
+    }
+
+    Sheet::of(&ENTRIES, rows).print(ui)?;
+    notes.iter().try_for_each(|note| ui.warn(note))?;
     edits::fail_with(damaged, "these changes are missing in the list")
+}
+
+/// How a command has reached its cluster.
+#[derive(PartialEq, Eq, Hash)]
+struct Connection {
+    servers: String,
+    context: Option<String>,
+    command_config: Option<PathBuf>,
+}
+
+impl Connection {
+    fn of(entry: &Entry) -> Self {
+        Self {
+            servers: entry.origin.servers.clone(),
+            context: entry.origin.context.clone(),
+            command_config: entry.origin.command_config.clone(),
+        }
+    }
+
+    /// `None` if the cluster does not list them in time.
+    async fn running_moves(&self, ui: &Ui, session: &Session) -> Option<RunningMoves> {
+        let given = ConnectionOptions {
+            servers: Some(&self.servers),
+            config_file: self.command_config.as_ref().and_then(|path| path.to_str()),
+            ..ConnectionOptions::default()
+        };
+        let choice = Choice::find(ui.dialect(), self.context.as_deref(), given).ok()?;
+        let deadline = tokio::time::Instant::now() + ASKING_LIMIT;
+
+        // A client would retry a refused connection until the deadline.
+        let route = Route::of(choice.props()).ok()?;
+        let Finding::Up(_) = choice.servers().ok()?.survey_by(&route, deadline).await else {
+            return None;
+        };
+
+        let target = choice
+            .waiting_by_itself()
+            .open_for_admin(ui, session, Access::Read)
+            .ok()?;
+        let read = async {
+            RunningMoves::read(&target.admin_without_warnings().await.ok()?)
+                .await
+                .ok()
+        };
+        tokio::time::timeout_at(deadline, read).await.ok()?
+    }
 }

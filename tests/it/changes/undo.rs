@@ -222,3 +222,26 @@ fn log_with_an_action_of_log_dirs_points_there() {
         user.fail(line, "Did you mean: kt log-dirs");
     }
 }
+
+#[test]
+fn a_reassignment_is_listed_as_running_until_it_has_ended() {
+    let (user, broker) = User::with_broker(super::moves::THREE_NODES);
+    let execute = "kt reassign-partitions execute --reassignment-json-file plan.json --additional --throttle";
+    let statuses = r#"kt log --jq 'map(.status) | unique | join(" ")'"#;
+
+    user.create_bulky("t", "1");
+    user.write(
+        "plan.json",
+        r#"{"version": 1, "partitions": [{"topic": "t", "partition": 0, "replicas": [2]}]}"#,
+    );
+    user.succeed(&format!("{execute} 1k"));
+    assert_eq!(user.rows("kt log")[0]["status"], "running");
+
+    user.succeed(&format!("{execute} 1G"));
+    crate::support::wait_until(super::LIMIT, "the move has ended", || {
+        user.succeed(statuses) == "done\n"
+    });
+
+    drop(broker);
+    user.warn("kt log", "are still moving");
+}

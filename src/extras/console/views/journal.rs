@@ -1,13 +1,9 @@
 //! The changes that were made to this cluster from this machine, in the console or by commands.
 
-use std::collections::HashMap;
-
 use kt_ops::identity::Identity;
-use kt_ops::journal::{Entry, Journal, Recorded, Status};
+use kt_ops::journal::{Entry, Journal, Recorded, RunningMoves, Status};
 use kt_ops::operations::Command;
-use kt_ops::plan::{Edit, Outcome, Resource, State};
-use kt_ops::reassign::control;
-use kt_ops::reassign::planner::Move;
+use kt_ops::plan::Outcome;
 use kt_ops::rows;
 use maud::{Markup, html};
 
@@ -57,29 +53,20 @@ pub async fn recorded(visit: &Visit) -> Result<Recorded, Failure> {
     found.ok_or_else(|| Failure::missing(format!("The journal has no change {id} of this cluster.")))
 }
 
-/// The new replicas of each partition that is moving.
-type RunningMoves = HashMap<Resource, State>;
-
 /// A principal that may not list the moves gets none.
 async fn running_moves(visit: &Visit) -> Result<RunningMoves, Failure> {
     let admin = visit.cluster.admin().await?;
-    let running = control::running(&admin).await.unwrap_or_default();
 
-    let edits = running.iter().map(Move::edit);
-    Ok(edits.map(|edit| (edit.thing, edit.after)).collect())
+    Ok(RunningMoves::read(&admin).await.unwrap_or_default())
 }
 
-/// The journal records that the cluster has accepted a move. Only the cluster knows whether that has ended.
 fn status(entry: &Entry, running_moves: &RunningMoves) -> Markup {
-    let is_running = |edit: &Edit| running_moves.get(&edit.thing) == Some(&edit.after);
-
     let tone = match entry.status {
-        Status::Done if entry.edits.iter().any(is_running) => return parts::badge(Tone::Warn, "running"),
-        Status::Done => Tone::Good,
-        Status::Unconfirmed => Tone::Warn,
+        Status::Done if !running_moves.include(entry) => Tone::Good,
+        Status::Done | Status::Unconfirmed => Tone::Warn,
         Status::Undone | Status::Final => Tone::Plain,
     };
-    parts::badge(tone, entry.status.name())
+    parts::badge(tone, running_moves.status_of(entry))
 }
 
 struct Row {
@@ -100,7 +87,7 @@ pub async fn list(visit: &Visit) -> Result<Page, Failure> {
     let running_moves = running_moves(visit).await?;
     let (mut all, mut json) = (Vec::new(), Vec::new());
     for recorded in entries.filter(&belongs) {
-        json.push(rows::recorded(&recorded));
+        json.push(rows::recorded(&recorded, &running_moves));
         let Recorded { mut entry, user, .. } = recorded;
         let count = entry.edits.len();
         let status = status(&entry, &running_moves);
