@@ -271,6 +271,38 @@ test("a tail shows every record of a batch and of a pause", async () => {
   await says("Live: 2,400 records, of which the newest 500 are shown");
 });
 
+test("a tail in a hidden tab gives its connection back, and misses no record", async () => {
+  const produce = (from, count) => kt("produce unseen -K :", numbers(from, count).map((n) => `${n}:${n}\n`).join(""));
+  // A headless browser has no background tabs.
+  const setHidden = (value) =>
+    page.evaluate((value) => {
+      Object.defineProperty(document, "hidden", { value, configurable: true });
+      document.dispatchEvent(new Event("visibilitychange"));
+    }, value);
+
+  kt("topics create unseen --partitions 3");
+  await open("records?topic=unseen&order=live");
+  await says("Live: 0 records");
+  produce(0, 10);
+  await says("Live: 10 records");
+
+  const closed = page.waitForEvent("requestfailed", (request) => request.resourceType() === "eventsource");
+  await setHidden(true);
+  await closed;
+  await says("Paused: 10 records");
+  produce(10, 190);
+  await setHidden(false);
+  await says("Live: 200 records");
+  const shown = await table("Records").locator("tbody > tr > td.value").allTextContents();
+  assert.deepEqual(shown.sort(), numbers(0, 200).sort());
+
+  // A tail that its user has stopped stays stopped.
+  await button("Stop").click();
+  await setHidden(true);
+  await setHidden(false);
+  assert.ok(await button("Continue").isVisible());
+});
+
 test("a search from an offset does not warn of the order, and a failed export says why", async () => {
   kt("topics create steps");
   const lines = numbers(0, 5).map((value, n) => `${JSON.stringify({ value, timestamp: Date.now() - 9000 + n * 1000 })}\n`);
