@@ -144,7 +144,9 @@ impl Properties {
         self.provided.insert(key.to_owned());
     }
 
-    pub(crate) fn is_provided(&self, key: &str) -> bool {
+    /// Whether the value has come from a config provider.
+    #[doc(hidden)]
+    pub fn is_provided(&self, key: &str) -> bool {
         self.provided.contains(key)
     }
 

@@ -13,7 +13,8 @@ pub fn show_with(show: fn(&str)) {
     SHOW.get_or_init(|| show);
 }
 
-pub(crate) fn write(line: fmt::Arguments<'_>) {
+#[doc(hidden)]
+pub fn write(line: fmt::Arguments<'_>) {
     if let Some(show) = SHOW.get() {
         show(&line.to_string());
     }

@@ -6,10 +6,11 @@ use std::sync::Arc;
 use tokio::sync::Notify;
 
 use super::connect_deadline::AfterGivingUp;
+use super::provenance::Provenance;
 use super::same_cluster::OverriddenContext;
 use super::test_broker::{OUTER_CONFIG_VARIABLE, TestBroker};
 use super::{Access, ConnectionOptions, Session, Target, servers_of, workers};
-use crate::cluster::contexts_file::Contexts;
+use crate::cluster::contexts_file::{CONTEXT_VARIABLE, Contexts};
 use crate::cluster::{connect_deadline, kcat, properties_file, protection, route};
 use crate::process::shutdown;
 use crate::{CliError, CliResult, Dialect, Ui};
@@ -17,7 +18,7 @@ use kt_client::net::route::Route;
 use kt_client::probe::Servers;
 use kt_client::props::Properties;
 use kt_client::reach::Observer;
-use kt_client::{ApiError, Bootstrap, ConnectConfig, config_def, java_class};
+use kt_client::{ApiError, Bootstrap, ConnectConfig, config_def, java_class, request_log};
 use kt_ops::journal::Origin;
 use kt_ops::plan::Gate;
 
@@ -129,6 +130,29 @@ impl Inherited {
     }
 }
 
+/// Refuses variables that name two clusters. Either may have been set for this command, with the other one forgotten.
+fn require_agreement_with_context(context: &str, servers: &str) -> CliResult {
+    let inherited = Inherited::read(Dialect::Kt, true, None)?;
+    let in_file = inherited.defaults.as_ref().and_then(|defaults| defaults.get(SERVERS));
+
+    let (rival, rival_servers) = match (inherited.servers.as_deref(), in_file) {
+        (Some(list), _) => (BOOTSTRAP_VARIABLE, list),
+        (None, Some(list)) => (CONFIG_VARIABLE, list),
+        (None, None) => return Ok(()),
+    };
+    if protection::share_a_server(servers, rival_servers) {
+        return Ok(());
+    }
+
+    let mut variables = vec![BOOTSTRAP_VARIABLE, CONFIG_VARIABLE];
+    variables.retain(|name| variable(name).is_some());
+    Err(CliError::failed(format!(
+        "{CONTEXT_VARIABLE} names context '{context}' at {servers}, but {rival} names {rival_servers}\n\
+         run 'unset {}' to use the context, or else 'unset {CONTEXT_VARIABLE}'",
+        variables.join(" ")
+    )))
+}
+
 /// Returns a warning for each value that has swallowed another property, as in `group.id=a,auto.offset.reset=earliest`.
 fn joined_properties(typed: &Properties) -> Vec<String> {
     let mut warnings = Vec::new();
@@ -193,6 +217,9 @@ impl Typed {
 pub struct Choice {
     connect: ConnectConfig,
     source: Source,
+    /// Whether `KT_CONTEXT` has chosen its context.
+    has_context_of_shell: bool,
+    provenance: Provenance,
     /// The protected context that it comes from, if the id of its cluster is not known yet.
     unidentified_context: Option<String>,
     overridden_context: Option<Box<OverriddenContext>>,
@@ -213,8 +240,8 @@ pub struct Choice {
 
 impl Choice {
     /// Determines servers and properties. `kt TOOL` takes the servers from the first of: the option, the properties
-    /// that options name, `--context`, `KT_BOOTSTRAP_SERVER`, the file in `KT_CLIENT_CONFIG`, the current context (unless
-    /// there is a properties file), `localhost:9092`. Scripts have only the first two, like Kafka's.
+    /// that options name, `--context`, `KT_CONTEXT`, `KT_BOOTSTRAP_SERVER`, the file in `KT_CLIENT_CONFIG`, the current
+    /// context (unless there is a properties file), `localhost:9092`. Scripts have only the first two, like Kafka's.
     ///
     /// `name` is the value of `--context`. In a batch, its options stand in for missing ones.
     ///
@@ -271,14 +298,20 @@ impl Choice {
 
         let mut found = by_option.map(|bootstrap| (bootstrap, Source::CommandLine));
         let has_file = given.config_file.is_some();
-        let reads_default_file = dialect.has_extensions() && !has_file && name.is_none();
+
+        // Unlike `--context`, the variable does not apply to servers on the command line, which must not get its login.
+        let has_context_of_shell =
+            dialect.has_extensions() && name.is_none() && found.is_none() && variable(CONTEXT_VARIABLE).is_some();
+        let names_context = name.is_some() || has_context_of_shell;
+
+        let reads_default_file = dialect.has_extensions() && !has_file && !names_context;
         let inherited = Inherited::read(dialect, reads_default_file, found.as_ref().map(|(chosen, _)| chosen))?;
 
         let by_variable = inherited
             .servers
             .map(|list| (Bootstrap::Servers(list), Source::Variable(BOOTSTRAP_VARIABLE)));
         let is_chosen = found.is_some() || by_variable.is_some() || has_file || inherited.defaults.is_some();
-        let context = match dialect.has_extensions() && (name.is_some() || !is_chosen) {
+        let context = match dialect.has_extensions() && (names_context || !is_chosen) {
             true => Contexts::load()?.pick(name)?,
             false => None,
         };
@@ -319,16 +352,27 @@ impl Choice {
             }
         }
         found = found.or(by_variable);
+
+        let mut source_of_defaults = context_name.clone().map_or(Source::Default, Source::Context);
         if let Some(defaults) = inherited.defaults
             && found.as_ref().is_none_or(|(chosen, _)| is_meant_for(&defaults, chosen))
         {
             let source = Source::Variable(CONFIG_VARIABLE);
             found = found.or_else(|| Some((bootstrap_in(&defaults)?, source)));
             props = defaults;
+            source_of_defaults = Source::Variable(CONFIG_VARIABLE);
         }
         for key in APPLICATION_KEYS {
             props.remove(key);
         }
+
+        let mut provenance = Provenance::default();
+        provenance.add(source_of_defaults.to_string(), &props);
+        if let (Some(file), Some(file_props)) = (given.config_file, &file_props) {
+            provenance.add(file, file_props);
+        }
+        provenance.add(Source::CommandLine.to_string(), &typed);
+
         props.override_with(&given_props);
         let mut unused_keys = Vec::new();
         if dialect.has_extensions() {
@@ -341,9 +385,15 @@ impl Choice {
         connect.props.set_context(context_name.clone());
         ignore_foreign_services(&mut connect);
 
+        if has_context_of_shell && let Source::Context(name) = &source {
+            require_agreement_with_context(name, servers_of(&connect))?;
+        }
+
         Ok(Self {
             connect,
             source,
+            has_context_of_shell,
+            provenance,
             unidentified_context,
             overridden_context,
             waits_by_itself: false,
@@ -406,6 +456,7 @@ impl Choice {
             });
         }
 
+        self.log_sources();
         self.print_warnings(ui)?;
 
         if dialect.has_safeguards() {
@@ -443,6 +494,20 @@ impl Choice {
 
     pub fn shares_a_server_with(&self, other: &Self) -> bool {
         protection::share_a_server(self.bootstrap_servers(), other.bootstrap_servers())
+    }
+
+    /// For `-v`.
+    fn log_sources(&self) {
+        let source = match (&self.source, self.file_props(), &self.config_file) {
+            (Source::Context(_), ..) if self.has_context_of_shell => format!("{} in {CONTEXT_VARIABLE}", self.source),
+            (Source::CommandLine, Some(props), Some(file)) if props.get(SERVERS) == Some(self.bootstrap_servers()) => {
+                file.clone()
+            }
+            _ => self.source.to_string(),
+        };
+
+        request_log::write(format_args!("cluster {}, from {source}", self.bootstrap_servers()));
+        self.provenance.log();
     }
 
     fn print_warnings(&self, ui: &Ui) -> CliResult {

@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use serde::{Deserialize, Serialize};
 use toml_edit::{DocumentMut, Item, Table, Value};
 
+use super::choice::variable;
 use super::kcat;
 use super::properties_file;
 use crate::process::files::write_atomically;
@@ -17,6 +18,9 @@ use kt_client::config::{Address, parse_addresses};
 use kt_client::config_def;
 use kt_client::props::Properties;
 use kt_formats::text::{CURLY_QUOTES, is_invisible, read_settings};
+
+/// The environment variable with the context of one shell. It takes the place of the current context.
+pub const CONTEXT_VARIABLE: &str = "KT_CONTEXT";
 
 /// `$KT_CONFIG`, else `kt/config.toml` in `$XDG_CONFIG_HOME` or `~/.config`.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -88,16 +92,26 @@ impl Contexts {
         })
     }
 
-    /// Returns the named context, or the current one. `None` if there is no name and no current context.
+    /// The context of a command that names none: that of `KT_CONTEXT`, or else the current one.
+    pub fn default_name(&self) -> Option<String> {
+        variable(CONTEXT_VARIABLE).or_else(|| self.current.clone())
+    }
+
+    /// Returns the named context, or else that of [`Self::default_name`]. `None` if there is neither.
     ///
     /// # Errors
     /// The context does not exist.
     pub fn pick(&self, name: Option<&str>) -> CliResult<Option<(String, Context)>> {
-        let Some(name) = name.or(self.current.as_deref()) else {
+        let is_from_variable = name.is_none() && variable(CONTEXT_VARIABLE).is_some();
+        let Some(name) = name.map(str::to_owned).or_else(|| self.default_name()) else {
             return Ok(None);
         };
-        match self.contexts.get(name) {
-            Some(c) => Ok(Some((name.to_string(), c.clone()))),
+
+        match self.contexts.get(&name) {
+            Some(context) => Ok(Some((name, context.clone()))),
+            None if is_from_variable => Err(CliError::failed(format!(
+                "{CONTEXT_VARIABLE}: context '{name}' does not exist; see 'kt context list'"
+            ))),
             None => Err(CliError::failed(format!(
                 "context '{name}' does not exist; see 'kt context list'"
             ))),

@@ -15,6 +15,7 @@ pub mod nearest;
 pub(crate) mod opened;
 pub mod properties_file;
 pub mod protection;
+pub mod provenance;
 pub mod route;
 mod same_cluster;
 mod session;
@@ -45,6 +46,7 @@ pub use choice::{BOOTSTRAP_VARIABLE, CONFIG_VARIABLE, Choice, DEFAULT_BOOTSTRAP_
 pub use client_log::{
     log_client_error, log_failed_login, log_invalid_topic, log_producer_error, report_request, warn_unused,
 };
+pub use contexts_file::CONTEXT_VARIABLE;
 pub use session::Session;
 
 /// How long `kt TOOL` waits for a topic that the cluster does not know.

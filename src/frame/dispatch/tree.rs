@@ -20,7 +20,7 @@ pub(super) const HEADING: &str = "Global options";
 
 pub(super) const JSON: &Opt = &Opt::flag("json").help("The same as -o json.");
 pub(super) const LOG_REQUESTS: &Opt =
-    &Opt::flag("log-requests").help("Log connections and requests to stderr, without their contents.");
+    &Opt::flag("log-requests").help("Log the sources of settings, connections and requests to stderr.");
 
 pub fn all() -> Command {
     let nouns = registry::nouns().map(|noun| noun.name);

@@ -14,7 +14,7 @@ use crate::cluster::contexts_file::Contexts;
 use crate::cluster::test_broker::{
     ADDRESSES_VARIABLE, DIR_VARIABLE, OUTER_CONFIG_VARIABLE, OUTER_JOURNAL_VARIABLE, TestBroker, is_same_address,
 };
-use crate::cluster::{BOOTSTRAP_VARIABLE, CONFIG_VARIABLE};
+use crate::cluster::{BOOTSTRAP_VARIABLE, CONFIG_VARIABLE, CONTEXT_VARIABLE};
 use crate::server::Started;
 use crate::ui::progress;
 
@@ -100,6 +100,7 @@ fn services(started: &Started) -> [Service<'_>; 7] {
 pub fn is_known(name: &str) -> bool {
     [
         CONFIG_VARIABLE,
+        CONTEXT_VARIABLE,
         JOURNAL_VARIABLE,
         OUTER_JOURNAL_VARIABLE,
         OUTER_CONFIG_VARIABLE,
@@ -142,7 +143,9 @@ pub fn replaced(started: &Started) -> Vec<&'static str> {
     }
 
     let is_context_used = !is_inherited(BOOTSTRAP_VARIABLE) && !is_inherited(CONFIG_VARIABLE);
-    if is_context_used && Contexts::load().is_ok_and(|all| matches!(all.pick(None), Ok(Some(_)))) {
+    if is_inherited(CONTEXT_VARIABLE) {
+        names.push(CONTEXT_VARIABLE);
+    } else if is_context_used && Contexts::load().is_ok_and(|all| matches!(all.pick(None), Ok(Some(_)))) {
         names.push("the current context");
     }
     names
@@ -192,6 +195,7 @@ impl Environment {
         let journal = self.journal().map(|dir| dir.display().to_string());
         let mut variables = vec![
             path_variable(CONFIG_VARIABLE, &self.client_config()),
+            (CONTEXT_VARIABLE, None),
             path_variable(DIR_VARIABLE, self.dir()),
             (ADDRESSES_VARIABLE, Some(addresses.join(","))),
             (JOURNAL_VARIABLE, journal.or_else(|| outer_journal.clone())),

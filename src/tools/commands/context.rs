@@ -11,11 +11,11 @@ use toml_edit::Table;
 use anyhow::Context as _;
 use kt_client::config_def;
 use kt_client::probe::Finding;
-use kt_frame::args::argv::client_secret_at;
 use kt_frame::args::tool::Purpose;
 use kt_frame::cluster::contexts_file::{self, Contexts};
+use kt_frame::cluster::provenance::without_secrets;
 use kt_frame::cluster::route::RouteArgs;
-use kt_frame::cluster::{BOOTSTRAP_VARIABLE, CONFIG_VARIABLE, Session};
+use kt_frame::cluster::{BOOTSTRAP_VARIABLE, CONFIG_VARIABLE, CONTEXT_VARIABLE, Session};
 use kt_frame::cluster::{Choice, ConnectionOptions, Source};
 use kt_frame::definition::{self, Effect, Runtime, Subcommand, Verb};
 use kt_frame::process::runtime;
@@ -23,7 +23,6 @@ use kt_frame::server::environment;
 use kt_frame::ui::Format;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::connect::secrets::{HIDDEN, hide_embedded};
 use kt_ops::harm::{Harm, HarmId};
 
 pub(crate) static COMMAND: definition::Command = definition::Command {
@@ -31,7 +30,8 @@ pub(crate) static COMMAND: definition::Command = definition::Command {
     aliases: &["contexts", "ctx"],
     about: "Manage named cluster connections\n\n\
         A context holds the servers of a cluster and the client properties for it. After 'kt context use NAME', \
-        commands without --bootstrap-server connect to it. 'kt TOOL --context NAME' chooses it for one command.\n\n\
+        commands without --bootstrap-server connect to it. 'kt TOOL --context NAME' chooses it for one command, and \
+        KT_CONTEXT=NAME for one shell.\n\n\
         If a context is protected, commands change its cluster only with --yes, even if they address it in \
         another way. The cluster is recognized by its addresses and by its id.\n\n\
         The contexts are in $KT_CONFIG, or else in kt/config.toml in $XDG_CONFIG_HOME or ~/.config.",
@@ -192,10 +192,13 @@ pub fn run(ui: &mut Ui, command: Command) -> CliResult {
 
 /// A job that switches from its test broker to a real cluster would otherwise stay on the test broker unawares.
 fn check_variables(ui: &Ui, name: &str) -> CliResult {
-    let variables: Vec<_> = [BOOTSTRAP_VARIABLE, CONFIG_VARIABLE]
+    let mut variables: Vec<_> = [BOOTSTRAP_VARIABLE, CONFIG_VARIABLE, CONTEXT_VARIABLE]
         .into_iter()
         .filter(|variable| environment::is_inherited(variable))
         .collect();
+    if std::env::var(CONTEXT_VARIABLE).is_ok_and(|of_shell| of_shell == name) {
+        variables.retain(|variable| *variable != CONTEXT_VARIABLE);
+    }
     if variables.is_empty() {
         return Ok(());
     }
@@ -368,10 +371,16 @@ fn list(ui: &mut Ui) -> CliResult {
         return ui.print_err(&format!("no contexts in {file}; add one with 'kt context add'"));
     }
     let choose = |name| Choice::find(ui.dialect(), name, ConnectionOptions::default()).ok();
-    let by_variable = choose(None).filter(|choice| matches!(choice.source(), Source::Variable(_)));
+    let in_use = Choice::find(ui.dialect(), None, ConnectionOptions::default());
+    let by_variable = in_use
+        .as_ref()
+        .ok()
+        .filter(|choice| matches!(choice.source(), Source::Variable(_)));
+    let default_name = all.default_name();
+
     let mut sheet = Sheet::new(&CONTEXTS);
     for (name, c) in &all.contexts {
-        let current = all.current.as_ref() == Some(name) && by_variable.is_none();
+        let current = default_name.as_ref() == Some(name) && by_variable.is_none();
         let chosen = choose(Some(name)).filter(|choice| matches!(choice.source(), Source::Context(_)));
         let servers = chosen.as_ref().map(Choice::bootstrap_servers);
         sheet.push(vec![
@@ -383,6 +392,13 @@ fn list(ui: &mut Ui) -> CliResult {
         ]);
     }
     sheet.print(ui)?;
+
+    if environment::is_inherited(CONTEXT_VARIABLE) {
+        return match &in_use {
+            Ok(_) => ui.print_err(&format!("{CONTEXT_VARIABLE} chooses the context of this shell")),
+            Err(e) => ui.print_err(&format!("warning: {}", e.plain_text())),
+        };
+    }
     match by_variable {
         Some(choice) => ui.print_err(&format!(
             "{} is set, so commands without --context connect to {}",
@@ -390,19 +406,6 @@ fn list(ui: &mut Ui) -> CliResult {
             choice.bootstrap_servers()
         )),
         None => Ok(()),
-    }
-}
-
-fn without_secrets(key: &str, value: &str) -> String {
-    if config_def::is_password(key) {
-        return HIDDEN.to_owned();
-    }
-
-    // The second rule also knows a token that takes the place of a URL's user.
-    let shown = hide_embedded(value);
-    match client_secret_at("", value) {
-        Some(start) if shown == value && !value[start..].starts_with("${") => format!("{}{HIDDEN}", &value[..start]),
-        _ => shown,
     }
 }
 

@@ -6,6 +6,7 @@ use super::{Home, WITH_ACLS, for_all_lines};
 use crate::support::bastion::{Bastion, HOST};
 use crate::support::broker::Broker;
 use crate::support::free_port_range;
+use crate::support::user::User;
 
 fn add_context(home: &Home, name: &str, servers: &str, more: &str) {
     home.succeed(&format!("context add {name} --bootstrap-server {servers} {more}"));
@@ -189,5 +190,74 @@ fn the_file_in_kt_client_config_applies_only_to_its_own_cluster() {
     assert!(
         code == 1 && printed.contains("KT_CLIENT_CONFIG: cannot read missing.properties: no such file"),
         "{printed}"
+    );
+}
+
+#[test]
+fn kt_context_chooses_the_context_of_one_shell() {
+    let (user, a) = User::with_broker("--topic in-a");
+    let b = Broker::with_args(&["--topic", "in-b"]);
+    user.succeed(&format!(
+        "unset KT_BOOTSTRAP_SERVER; kt context add a -b {} && kt context add b -b {} --protected && kt context use a",
+        a.bootstrap(),
+        b.bootstrap()
+    ));
+    let in_shell = |line: &str| format!("unset KT_BOOTSTRAP_SERVER; export KT_CONTEXT=b; {line}");
+
+    user.write("login", "client.id=ops");
+    for (line, printed) in [
+        ("kt topics list", "in-b\n"),
+        ("kt topics list --command-config login", "in-b\n"),
+        ("kt topics list --context a", "in-a\n"),
+        (&format!("kt topics list -b {}", a.bootstrap()), "in-a\n"),
+        ("KT_CONTEXT= kt topics list", "in-a\n"),
+        ("kt context show --jq '.[0].name'", "b\n"),
+        ("kt context list --jq '.[] | select(.current == \"*\").name'", "b\n"),
+        ("kt dev --topic own -- kt topics list", "own\n"),
+    ] {
+        assert_eq!(user.succeed(&in_shell(line)), printed, "{line}");
+    }
+
+    user.fail(&in_shell("kt topics delete in-b"), "context 'b' is protected");
+    user.fail(&in_shell("kt context use a"), "unset KT_CONTEXT");
+    user.fail(
+        &in_shell("KT_CONTEXT=c kt topics list"),
+        "KT_CONTEXT: context 'c' does not exist",
+    );
+
+    // The user's `KT_BOOTSTRAP_SERVER` names the cluster of the context `a`.
+    user.fail(
+        "KT_CONTEXT=b; export KT_CONTEXT; kt topics list",
+        "unset KT_BOOTSTRAP_SERVER",
+    );
+    assert_eq!(user.succeed("env KT_CONTEXT=a kt topics list"), "in-a\n");
+
+    let script =
+        "kt install-links . > /dev/null; KT_CONTEXT=c ./kafka-topics.sh --list --bootstrap-server $KT_BOOTSTRAP_SERVER";
+    assert_eq!(user.succeed(script), "in-a\n");
+}
+
+#[test]
+fn the_log_says_where_each_setting_came_from_without_secrets() {
+    let (user, broker) = User::with_broker("");
+    user.succeed("kt context add a -b $KT_BOOTSTRAP_SERVER --property client.id=first --property retries=7");
+    user.write(
+        "app",
+        "client.id=second\nrequest.timeout.ms=9000\nssl.key.password=hush\ndb.login=hush",
+    );
+
+    let log = user.succeed("env KT_CONTEXT=a kt topics list --command-config app -X client.id=third -v 2>&1");
+    for line in [
+        &format!("cluster {}, from context 'a' in KT_CONTEXT", broker.bootstrap()),
+        "retries=7, from context 'a'",
+        "request.timeout.ms=9000, from app",
+        "ssl.key.password=",
+        "client.id=third, from the command line",
+    ] {
+        assert!(log.contains(line), "{line}: {log}");
+    }
+    assert!(
+        ["hush", "first", "second"].iter().all(|text| !log.contains(text)),
+        "{log}"
     );
 }
