@@ -35,6 +35,7 @@ pub mod round_trip;
 pub mod schedule;
 pub mod setup;
 pub mod share_reader;
+mod stages;
 mod stamp;
 pub mod stats;
 pub mod summary;

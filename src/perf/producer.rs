@@ -23,6 +23,7 @@ use crate::recorder::{Recorder, float};
 use crate::records::{KeyChoice, Shape};
 use crate::result::{EarlyEnd, TestResult};
 use crate::schedule::{Schedule, Stage};
+use crate::stages::StageTallies;
 use crate::stamp::Clock;
 use crate::stats::{STEADY_STATE, progress_line, total_line};
 use crate::tally::Tally;
@@ -109,6 +110,7 @@ struct Measurements {
     steady_start: Option<Instant>,
     /// Begins when the last record of the warm-up is acknowledged.
     steady: Option<Recorder>,
+    stages: StageTallies,
     /// Since the last progress line.
     recent: Tally,
     recent_start: Instant,
@@ -160,6 +162,7 @@ impl Gauge for Measurements {
         let size = sample.value_bytes + if self.counts_keys { sample.key_bytes } else { 0 };
         self.all
             .add_at(sample.now, sample.records, sample.records * size, Some(latency_us));
+        self.stages.add(&sample, latency_us);
 
         let java_size = float(record_size::of_value((sample.key_bytes + sample.value_bytes) as usize) as u64);
         self.record_sizes.merge(&Samples {
@@ -324,6 +327,7 @@ impl ProducerTest {
             steady_start: self.has_warmup().then_some(warmup_end),
             all: Recorder::starting_at(TOOL, started),
             steady: None,
+            stages: StageTallies::new(&self.options.stages, clock, warmup_end),
             recent: Tally::default(),
             recent_start: started,
             is_steady_state_announced: false,
@@ -447,6 +451,7 @@ impl ProducerTest {
         let warmup = self.load.warmup;
         let duration = self.load.duration.unwrap_or(Duration::from_secs(1));
         details.target_rate = self.load.schedule.rate_between(warmup, warmup.saturating_add(duration));
+        details.steps = measurements.stages.into_steps(meter.clock.micros_at(finished.ended));
         details.attempted = Some(outcomes.acknowledged + outcomes.failed);
         details.cpu_ms = finished.strain.cpu_time.map(|time| time.as_millis() as u64);
         details

@@ -18,7 +18,7 @@ use kt_perf::payloads::Payload;
 use kt_perf::producer::{MAX_ERRORS_KEPT, Options, Outcome, Plan, ProducerTest, UNLIMITED};
 use kt_perf::rate::Rate;
 use kt_perf::records::KeyChoice;
-use kt_perf::result::EarlyEnd;
+use kt_perf::result::{EarlyEnd, Step};
 use kt_perf::setup::Setup;
 use kt_perf::summary::Summary;
 use kt_perf::threshold::Scope;
@@ -120,6 +120,8 @@ struct Request {
     config_file: Option<String>,
     /// What Kafka's tool prints about the payload file.
     notices: Vec<String>,
+    defaults: Defaults,
+    has_default_library: bool,
 }
 
 impl Verb for Args {
@@ -154,7 +156,6 @@ impl Verb for Args {
             prints_exact_latencies: self.load.goes_beyond_kafka() || self.verdict.report.is_some(),
         };
         let properties = self.properties()?;
-        defaults.print(ui)?;
 
         Ok(Request {
             workload,
@@ -163,10 +164,12 @@ impl Verb for Args {
             properties,
             config_file: self.producer_config,
             notices,
+            defaults,
+            has_default_library: self.sending.library.is_none(),
         })
     }
 
-    async fn run(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
+    async fn run(ui: &mut Ui, session: &Session, mut request: Request) -> CliResult {
         request.notices.iter().try_for_each(|notice| ui.print_notice(notice))?;
         request.conduct.judging.prepare()?;
 
@@ -185,6 +188,13 @@ impl Verb for Args {
 
         let mut plan = request.workload.into_plan(ui, session, cluster)?;
         request.tuning.apply(ui, &typed, &mut plan.props)?;
+
+        if request.has_default_library && !plan.props.contains_key(MAX_IN_FLIGHT) {
+            let limit = format!("-X {MAX_IN_FLIGHT}={DEFAULT_MAX_IN_FLIGHT}");
+            request.defaults.options.push(limit);
+            plan.props.set(MAX_IN_FLIGHT, DEFAULT_MAX_IN_FLIGHT);
+        }
+        request.defaults.print(ui)?;
 
         run(ui, plan, request.conduct).await
     }
@@ -264,6 +274,12 @@ impl Args {
 
 pub(crate) const DEFAULT_REPORTING_INTERVAL_MS: i64 = 5000;
 const DEFAULT_TRANSACTION_MS: i64 = 3000;
+
+const MAX_IN_FLIGHT: &str = "max.in.flight.requests.per.connection";
+/// Java's limit. librdkafka has practically none, and sends a request for each partition after every `linger.ms`. A
+/// broker handles a connection's requests one by one, so if it is busy, they queue up and the test measures that queue.
+/// With a limit, the batches grow instead.
+const DEFAULT_MAX_IN_FLIGHT: &str = "5";
 
 /// What a producer test sends.
 #[derive(Debug)]
@@ -452,6 +468,9 @@ fn print_outcome(ui: &mut Ui, outcome: &mut Outcome, conduct: &Conduct) -> CliRe
         if conduct.prints_exact_latencies {
             outcome.lines.extend(exact_latencies(summary));
         }
+        outcome
+            .lines
+            .extend((1..).zip(&outcome.result.details.steps).map(stage_line));
         outcome.lines.iter().try_for_each(|line| writeln!(ui.out(), "{line}"))?;
     }
 
@@ -459,6 +478,18 @@ fn print_outcome(ui: &mut Ui, outcome: &mut Outcome, conduct: &Conduct) -> CliRe
         table.print(extra_output(ui))?;
     }
     Ok(())
+}
+
+fn stage_line((number, step): (usize, &Step)) -> String {
+    let mut line = format!(
+        "Stage {number}: {:.1} of {:.1} records/sec for {} ms",
+        step.records_per_sec, step.target_rate, step.duration_ms
+    );
+
+    if let (Some(p50), Some(p99)) = (step.p50_ms, step.p99_ms) {
+        line += &format!(", {p50:.3} ms 50th, {p99:.3} ms 99th");
+    }
+    line + "."
 }
 
 fn exact_latencies(summary: &Summary) -> Option<String> {

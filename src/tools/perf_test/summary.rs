@@ -80,7 +80,7 @@ static SUMMARY: Shape = Shape {
         table::object("drain", "run with a backlog: backlog, duration_ms and records_per_sec"),
         table::list(
             "steps",
-            "run with stages or --find-max: target_rate, records_per_sec, duration_ms, p50_ms, p99_ms and verdict",
+            "with stages or --find-max: target_rate, records_per_sec, duration_ms, p50_ms, p99_ms and verdict",
         ),
         table::number("max_rate", "run with --find-max: the highest rate that has passed"),
         table::list(

@@ -240,3 +240,27 @@ fn records_that_do_not_fit_into_memory_are_refused() {
         "not enough memory",
     );
 }
+
+#[test]
+fn each_stage_has_a_row() {
+    let (user, _broker) = User::with_broker("--topic t");
+    let options = "t --stage 50:200ms --stage 100..300:200ms";
+
+    let steps = &result(&user, options)["steps"];
+    assert_eq!([&steps[0]["target_rate"], &steps[1]["target_rate"]], [50.0, 200.0]);
+    assert_eq!(steps[0]["duration_ms"], 200);
+
+    let text = user.succeed(&format!("kt perf-test producer {options}"));
+    assert!(text.contains("\nStage 1: ") && text.contains("\nStage 2: "), "{text}");
+}
+
+#[test]
+fn only_the_default_producer_limits_the_requests_in_flight() {
+    const KEY: &str = "max.in.flight.requests.per.connection";
+    let (user, _broker) = User::with_broker("--topic t");
+    let limit = |options: &str| result(&user, &format!("t -n 1 {options}"))["settings"][KEY].clone();
+
+    assert_eq!(limit(""), "5");
+    assert_eq!(limit(&format!("-X {KEY}=2")), "2");
+    assert_eq!(limit("--library librdkafka"), Value::Null);
+}
