@@ -12,6 +12,8 @@ pub enum OptionKind {
     Resource,
     /// Its parser takes all values as one text, with this separator. The option may be repeated nevertheless.
     List(&'static str),
+    /// Its value is a file to write, or `-` for stdout. See [`super::output`].
+    Output,
     /// Kafka's script takes it with this action, but it has no effect.
     Ignored,
 }

@@ -17,6 +17,7 @@ pub mod kind;
 pub mod lag;
 pub mod names;
 pub mod opts;
+pub mod output;
 pub mod plan_file;
 pub mod spelling;
 pub mod time;

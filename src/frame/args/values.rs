@@ -22,6 +22,8 @@ pub enum InvalidValue {
     Expected(&'static str),
     #[error("it is out of range")]
     OutOfRange,
+    #[error("- means standard output, which is not possible here; give a path, or ./- for one of that name")]
+    Stdout,
 }
 
 /// A point in time, in milliseconds since 1970.

@@ -10,6 +10,7 @@ use super::tokens::{self, Given, Token};
 use super::{run_class, tree};
 use crate::args::kind::OptionKind;
 use crate::args::opts::{HELP, VERSION};
+use crate::args::output;
 
 /// A command line, with its part of the tree.
 #[derive(Clone, Debug)]
@@ -161,6 +162,13 @@ impl Line {
 
     pub(super) fn kind(&self, option: &Given) -> Option<OptionKind> {
         self.declaration(option)?.get().copied()
+    }
+
+    /// The options that name `-` as the file to write.
+    pub(super) fn files_on_stdout(&self) -> impl Iterator<Item = &Given> {
+        self.options().filter(|option| {
+            option.value.as_ref().is_some_and(output::is_stdout) && self.kind(option) == Some(OptionKind::Output)
+        })
     }
 
     /// The option that means the same as the command's words: `topic` if they are called `TOPIC`.

@@ -9,7 +9,7 @@ use super::mistake::Mistake;
 use super::tokens::{self, Given, Token};
 use super::{removed, tree};
 use crate::args::kind::{LastWins, OptionKind};
-use crate::args::time;
+use crate::args::{opts, time};
 
 /// What word processors and web pages make of `-` and `--`.
 const TYPOGRAPHIC_DASHES: [char; 10] = [
@@ -38,7 +38,24 @@ pub fn run(line: &mut Line) -> Result<(), Mistake> {
     check_stray_words(line)?;
     line.replace_options(check_kind)?;
     drop_repeated(line);
-    Ok(())
+    refuse_shared_stdout(line)
+}
+
+/// Two documents in one stream would be readable as neither.
+fn refuse_shared_stdout(line: &Line) -> Result<(), Mistake> {
+    let mut files = line.files_on_stdout();
+    let Some(first) = files.next() else { return Ok(()) };
+
+    let formats = [opts::OUTPUT.name, opts::JQ.name, tree::JSON.name];
+    let chooses_format = |option: &&Given| option.long.as_deref().is_some_and(|long| formats.contains(&long));
+
+    match files.next().or_else(|| line.options().find(chooses_format)) {
+        Some(second) => Err(Mistake::SharedStdout {
+            first: first.spelling.clone(),
+            second: second.spelling.clone(),
+        }),
+        None => Ok(()),
+    }
 }
 
 /// An empty variable lets an option take the next one for its value, as in `--delete-config $KEY --dry-run`.
@@ -283,7 +300,7 @@ fn check_kind(line: &mut Line, option: &Given) -> Replacement {
             )),
             Ok(0) | Err(_) => {}
         },
-        Some(OptionKind::Resource | OptionKind::List(_)) | None => {}
+        Some(OptionKind::Resource | OptionKind::List(_) | OptionKind::Output) | None => {}
     }
     Ok(None)
 }

@@ -19,6 +19,7 @@ pub static COMMAND: Command = Command {
 #[derive(Debug, clap::Args)]
 struct Args {
     /// Directory to write `completions/`, `man/` and `docs/output.md` to.
+    #[arg(value_parser = crate::args::output::path())]
     dir: PathBuf,
 }
 

@@ -11,6 +11,7 @@ use super::tree::{JSON, LOG_REQUESTS};
 use super::{checks, help, overview, parser, script, search};
 use crate::args::kind::OptionKind;
 use crate::args::opts::{self, ACCEPT, OUTPUT};
+use crate::args::output;
 use crate::args::tool::KAFKA_VERSION;
 use crate::cluster::Session;
 use crate::definition::{Command, Effect};
@@ -196,7 +197,17 @@ fn run_line(ui: &mut Ui, session: &Session, mut line: Line) -> End {
         _ if line.asks_for_help() && help::covers(&line) => help::print(ui, &line),
         Target::Script(tool) => script::run_under_kt(ui, session, tool, line),
         Target::Command(command) if !line.asks_for_version() => {
-            parse(ui, session, command, &line).and_then(|matches| run_command(ui, session, command, &matches))
+            let has_file_on_stdout = line.files_on_stdout().next().is_some();
+            let run = |ui: &mut Ui| {
+                let matches = parse(ui, session, command, &line)?;
+                run_command(ui, session, command, &matches)
+            };
+
+            if has_file_on_stdout {
+                output::reserving_stdout(ui, run)
+            } else {
+                run(ui)
+            }
         }
         // Without a verb, a noun can only have been asked for the version.
         Target::Command(_) | Target::Noun(_) => writeln!(ui.out(), "{KAFKA_VERSION}").map_err(CliError::from),

@@ -30,6 +30,8 @@ pub enum Mistake {
     ValueOfFlag(String),
     #[error("'{0}' would be taken for another group; put --topic before each topic, and the groups before --topic")]
     WordAfterTopic(String),
+    #[error("'{first} -' and {second} would both write to standard output; give {first} a file")]
+    SharedStdout { first: String, second: String },
     #[error("--{0} is empty; is a variable not set?")]
     EmptyName(String),
     #[error("{option} cannot be used with '{verb}'; it is for '{}'", .belongs_to.join("' and '"))]

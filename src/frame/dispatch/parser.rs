@@ -42,7 +42,9 @@ pub(super) fn explain(error: &clap::Error) -> String {
         Some(InvalidValue::Expected(what)) => {
             return format!("{name} takes {what}, not '{}'", value.unwrap_or_default());
         }
-        Some(why @ (InvalidValue::Time(_) | InvalidValue::NoUnit(_))) => return format!("{name}: {why}"),
+        Some(why @ (InvalidValue::Time(_) | InvalidValue::NoUnit(_) | InvalidValue::Stdout)) => {
+            return format!("{name}: {why}");
+        }
         Some(InvalidValue::OutOfRange) | None => {}
     }
 

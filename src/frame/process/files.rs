@@ -9,7 +9,7 @@ use kt_formats::files::{Access, replace_file};
 
 /// Replaces a report as a whole, and creates its directory. Unlike a file with secrets, it keeps its permissions or gets
 /// the usual ones.
-pub fn write_report(file: &Path, text: &str) -> io::Result<()> {
+pub(crate) fn write_report(file: &Path, text: &str) -> io::Result<()> {
     file.parent().map_or(Ok(()), fs::create_dir_all)?;
 
     // A device or a pipe cannot be replaced, and a link whose target is missing would be lost.

@@ -40,7 +40,7 @@ pub struct Args {
     #[command(flatten)]
     security: SecurityArgs,
     /// Write a properties file with which any tool or Java client can connect. It is deleted when the broker stops.
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", value_parser = crate::args::output::path())]
     client_config: Option<PathBuf>,
     /// Let tests in any language inspect the cluster and inject faults over HTTP at this address. 'kt broker-ctl
     /// --help' lists the commands: curl -d 'kill 2' http://HOST:PORT
@@ -189,7 +189,7 @@ pub struct ClusterArgs {
     #[arg(long = "override", value_name = "KEY=VALUE", add = Secret(super::secret_of_override))]
     overrides: Vec<String>,
     /// Keep the data in this directory. The default is a temporary one that is deleted on exit.
-    #[arg(long, value_name = "DIR")]
+    #[arg(long, value_name = "DIR", value_parser = crate::args::output::path())]
     data_dir: Option<PathBuf>,
     /// Start this many brokers, which replicate data and fail over to each other. Their ports are consecutive, unless
     /// --port is 0. By default as many as --data-dir has data of, or else 1.

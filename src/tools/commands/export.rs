@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
+use kt_frame::args::output;
 use kt_frame::args::tool::Purpose;
 use kt_frame::cluster::{Access, Session};
 use kt_frame::definition::{Command, Effect, Verb};
@@ -46,7 +47,7 @@ impl Verb for Args {
 
 #[derive(Debug, clap::Args)]
 pub struct Args {
-    /// Where to write topics.yaml, users.yaml and jikkou.yaml. Without it, everything goes to stdout.
+    /// Where to write topics.yaml, users.yaml and jikkou.yaml. Without it, or with -, everything goes to stdout.
     #[arg(value_hint = clap::ValueHint::DirPath)]
     dir: Option<PathBuf>,
     #[command(flatten)]
@@ -66,7 +67,9 @@ const FILES: [&str; 3] = ["topics.yaml", "users.yaml", "jikkou.yaml"];
 
 /// # Errors
 /// The cluster or its registry does not show something, or a file cannot be written.
-pub async fn run(ui: &mut Ui, session: &Session, args: Args) -> CliResult {
+pub async fn run(ui: &mut Ui, session: &Session, mut args: Args) -> CliResult {
+    args.dir.take_if(|dir| output::is_stdout(dir));
+
     let (everything, all) = (!args.scope.is_given(), || -> Option<Names> { Some(Box::new(|_| true)) });
     let scope = if everything {
         Scope {

@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use kt_frame::args::kind::OptionKind;
 use kt_frame::args::names;
 use kt_frame::args::tool::Purpose;
 use kt_frame::cluster::Session;
@@ -49,7 +50,7 @@ struct Args {
     #[arg(long, value_name = "FACTOR", value_parser = super::values::factor)]
     fail_above: Option<f64>,
     /// Write an HTML page that overlays all results.
-    #[arg(long, value_name = "FILE", value_parser = names::parse)]
+    #[arg(long, value_name = "FILE", value_parser = names::parse, add = OptionKind::Output)]
     report: Option<String>,
 }
 

@@ -9,7 +9,8 @@ use std::path::Path;
 use std::time::Duration;
 
 use kt_formats::check::Truth;
-use kt_frame::args::names;
+use kt_frame::args::kind::OptionKind;
+use kt_frame::args::{names, output};
 use kt_frame::{CliError, CliResult, Ui};
 use kt_perf::display::{self, Table};
 use kt_perf::limits::Limit;
@@ -29,13 +30,13 @@ pub(crate) struct VerdictArgs {
     #[arg(long, value_name = "N", value_parser = super::values::runs, help_heading = "Verdict")]
     repeat: Option<u16>,
     /// Write an HTML page with charts.
-    #[arg(long, value_name = "FILE", help_heading = "Verdict")]
+    #[arg(long, value_name = "FILE", help_heading = "Verdict", add = OptionKind::Output)]
     pub report: Option<String>,
     /// Write the verdict as JUnit's XML.
-    #[arg(long, value_name = "FILE", value_parser = names::parse, help_heading = "Verdict")]
+    #[arg(long, value_name = "FILE", value_parser = names::parse, help_heading = "Verdict", add = OptionKind::Output)]
     junit: Option<String>,
     /// Append a summary in Markdown.
-    #[arg(long, value_name = "FILE", value_parser = names::parse, help_heading = "Verdict")]
+    #[arg(long, value_name = "FILE", value_parser = names::parse, help_heading = "Verdict", add = OptionKind::Output)]
     markdown: Option<String>,
 }
 
@@ -106,7 +107,7 @@ impl Judging {
         }
 
         // If the test ends with an error, CI must not find the report of an earlier one.
-        if let Some(file) = &self.junit {
+        if let Some(file) = self.junit.as_ref().filter(|file| !output::is_stdout(file)) {
             let unfinished = failure(NonSuccessKind::Error, "kt perf-test did not finish; see its output");
             write_file(
                 file,
@@ -158,7 +159,8 @@ impl Judging {
     fn save(&self, ui: &mut Ui, result: &TestResult) -> CliResult {
         if let Some(file) = &self.junit {
             let name = format!("kt perf-test {}", result.summary.tool);
-            write_file(
+            save(
+                ui,
                 file,
                 &junit(
                     &name,
@@ -167,8 +169,10 @@ impl Judging {
                 )?,
             )?;
         }
-        if let Some(file) = &self.markdown {
-            append_section(file, &markdown(result)).map_err(|e| cannot_write(file, &e))?;
+        match &self.markdown {
+            Some(file) if output::is_stdout(file) => output::print(ui, &markdown(result))?,
+            Some(file) => append_section(file, &markdown(result)).map_err(|e| cannot_write(file, &e))?,
+            None => {}
         }
         if let Some(file) = &self.report {
             write_report(ui, file, &report::page(result))?;
@@ -179,6 +183,10 @@ impl Judging {
 
 /// Leaves the file as it is.
 pub(crate) fn check_writable(file: &str) -> CliResult {
+    if output::is_stdout(file) {
+        return Ok(());
+    }
+
     let path = Path::new(file);
     create_dir_of(file)?;
 
@@ -199,7 +207,14 @@ fn create_dir_of(file: &str) -> CliResult {
     created.map_err(|e| cannot_write(file, &e))
 }
 
-pub(crate) fn write_file(file: &str, text: &str) -> CliResult {
+pub(crate) fn save(ui: &mut Ui, file: &str, text: &str) -> CliResult {
+    if output::is_stdout(file) {
+        return output::print(ui, text);
+    }
+    write_file(file, text)
+}
+
+fn write_file(file: &str, text: &str) -> CliResult {
     create_dir_of(file)?;
     std::fs::write(file, text).map_err(|e| cannot_write(file, &e))
 }
@@ -213,6 +228,10 @@ fn append_section(file: &str, text: &str) -> std::io::Result<()> {
 }
 
 pub(crate) fn write_report(ui: &mut Ui, file: &str, html: &str) -> CliResult {
+    if output::is_stdout(file) {
+        return output::print(ui, html);
+    }
+
     write_file(file, html)?;
     ui.print_err(&format!("wrote {file}"))
 }

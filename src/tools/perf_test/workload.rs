@@ -94,7 +94,7 @@ pub(crate) async fn run(ui: &mut Ui, session: &Session, cluster: Choice, mut req
     omb_results.sort_by(|a, b| a.0.total_cmp(&b.0));
     if let Some((file, (_, result))) = request.omb_result.as_ref().zip(omb_results.get(omb_results.len() / 2)) {
         let json = serde_json::to_string_pretty(result).map_err(|e| CliError::Io(e.into()))?;
-        verdict::write_file(file, &(json + "\n"))?;
+        verdict::save(ui, file, &(json + "\n"))?;
     }
 
     verdict?;

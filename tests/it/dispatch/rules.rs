@@ -1,6 +1,7 @@
 //! The rules that every command under `kt` follows, tried on all commands and all of their options.
 
 use clap::{Arg, ArgAction};
+use kt_frame::args::kind::OptionKind;
 use kt_frame::args::opts::{Arity, with_common};
 use kt_frame::dispatch::line::Refusal;
 use kt_frame::dispatch::mistake::Mistake;
@@ -409,4 +410,48 @@ fn twin_commands_take_the_same_options() {
             assert_eq!(fate(&line, &[]), Fate::Accepted, "{line}");
         }
     }
+}
+
+/// The options and words whose files are only read.
+#[rustfmt::skip] // many short names
+const READ_FILES: &[&str] = &[
+    "add-config-file", "against", "avsc", "command-config", "config", "config-a", "config-b", "consumer.config", "driver",
+    "file", "files", "formatter-config", "from-backup", "from-config", "from-file", "from-plan", "http-config", "identity",
+    "json-schema", "key-schema", "offset-json-file", "payload-file", "producer.config", "proto", "proto-path",
+    "reader-config", "reassignment-json-file", "secrets", "set", "snapshot", "to-config", "topics-to-move-json-file",
+];
+/// Their commands deal with `-` themselves. `a_dash_is_never_the_name_of_a_written_file` runs them.
+const CHECKED_BY_COMMAND: &[&str] = &["like", "undo-file"];
+
+#[test]
+fn every_option_that_writes_a_file_knows_what_a_dash_means() {
+    crate::support::install_parts();
+
+    fn walk(node: &clap::Command, path: &str, undecided: &mut Vec<String>) {
+        for arg in node.get_arguments() {
+            let value_name = arg.get_value_names().and_then(|names| names.first());
+            let is_file = value_name.is_some_and(|name| ["FILE", "DIR", "DIRECTORY"].contains(&name.as_str()));
+            let Some(long) = arg.get_long().filter(|_| is_file) else {
+                continue;
+            };
+
+            let alone = Arg::new("path").value_parser(arg.get_value_parser().clone());
+            let parsed = clap::Command::new("kt").arg(alone).try_get_matches_from(["kt", "-"]);
+            let is_decided = parsed.is_err() || arg.get() == Some(&OptionKind::Output);
+
+            if !is_decided && !READ_FILES.contains(&long) && !CHECKED_BY_COMMAND.contains(&long) {
+                undecided.push(format!("{path} --{long}"));
+            }
+        }
+
+        for below in node.get_subcommands() {
+            walk(below, &format!("{path} {}", below.get_name()), undecided);
+        }
+    }
+
+    let mut undecided = Vec::new();
+    for command in registry::commands() {
+        walk(&tree::of_command(command), command.name, &mut undecided);
+    }
+    assert!(undecided.is_empty(), "see kt_frame::args::output: {undecided:#?}");
 }

@@ -6,6 +6,7 @@ use std::time::Duration;
 use anyhow::Context as _;
 use kt_chaos::{Finding, Outcome, Scenario, Verdict};
 use kt_formats::check::Truth;
+use kt_frame::args::output;
 use kt_frame::ui::progress;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Ui};
@@ -67,7 +68,9 @@ impl<'a> Report<'a> {
         };
 
         // However this ends, the file of an earlier run must not stand.
-        report.save_junit(&Truth::Unknown("it did not finish"))?;
+        if let Some(path) = &report.junit {
+            output::invalidate_report(path, &report.junit_xml(&Truth::Unknown("it did not finish"))?)?;
+        }
         Ok(report)
     }
 
@@ -133,7 +136,9 @@ impl<'a> Report<'a> {
 
     pub fn finish(self, ui: &mut Ui) -> CliResult {
         let holds = self.holds();
-        self.save_junit(&holds)?;
+        if let Some(path) = &self.junit {
+            output::save_report(ui, path, &self.junit_xml(&holds)?)?;
+        }
 
         let printed = if ui.wants_data() {
             Sheet::of(&SCENARIOS, self.entries.iter().map(Entry::row)).print(ui)
@@ -167,9 +172,7 @@ impl<'a> Report<'a> {
         Ok(writeln!(ui.out(), "\n{} ({seeds})", counts.join(", "))?)
     }
 
-    fn save_junit(&self, holds: &Truth<&str>) -> CliResult {
-        let Some(path) = &self.junit else { return Ok(()) };
-
+    fn junit_xml(&self, holds: &Truth<&str>) -> CliResult<String> {
         let mut suite = TestSuite::new(NAME);
         suite.add_test_cases(self.entries.iter().map(Entry::test_case));
         if let Truth::Unknown(reason) = holds {
@@ -183,8 +186,7 @@ impl<'a> Report<'a> {
             .to_string()
             .context("--junit")?;
         // XML has no way to write these two.
-        let xml = xml.replace(['\u{fffe}', '\u{ffff}'], "\u{fffd}");
-        Ok(kt_frame::process::files::write_report(path, &xml).with_context(|| path.display().to_string())?)
+        Ok(xml.replace(['\u{fffe}', '\u{ffff}'], "\u{fffd}"))
     }
 }
 

@@ -51,7 +51,7 @@ pub(super) struct Args {
     #[arg(long = "for", value_name = "DURATION", add = OptionKind::Duration, value_parser = values::duration)]
     hold: Option<Duration>,
     /// Also write the result as JUnit's XML.
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", add = OptionKind::Output)]
     pub junit: Option<String>,
     #[command(flatten)]
     range: RangeArgs,

@@ -7,6 +7,7 @@ use std::path::Path;
 use std::time::Instant;
 
 use kt_formats::check::Truth;
+use kt_frame::args::output;
 use kt_frame::args::tool::Purpose;
 use kt_frame::cluster::{Access, Choice, Session, connect_deadline};
 use kt_frame::definition::{Command, Effect, Verb};
@@ -71,7 +72,7 @@ impl Verb for Args {
 
     /// However this command ends, even at a mistake in its files, CI must not find the report of an earlier run.
     fn discard_old_results(&self) -> CliResult {
-        save_junit(self.junit.as_deref(), &Report::unfinished(self.topics()))
+        invalidate_junit(self.junit.as_deref(), self.topics())
     }
 
     fn request(self, ui: &Ui) -> CliResult<Request> {
@@ -80,7 +81,16 @@ impl Verb for Args {
             return Err(CliError::usage("no command given after --"));
         }
 
-        self.into_request()
+        let request = self.into_request()?;
+
+        // The frame cannot check this, because `--like` names a file to write only beside `--update`.
+        let has_other_output = ui.wants_data() || request.junit_file.as_ref().is_some_and(output::is_stdout);
+        if has_other_output && request.updated_file.as_ref().is_some_and(output::is_stdout) {
+            return Err(CliError::usage(
+                "'--like - --update' needs standard output for itself; give --like a file",
+            ));
+        }
+        Ok(request)
     }
 
     async fn run(ui: &mut Ui, session: &Session, mut request: Request) -> CliResult {
@@ -101,7 +111,9 @@ impl Verb for Args {
         let topics = request.task.place.topics.clone();
         let mut judge = Judge::new(selection, request.expectation);
         let start = Instant::now();
-        let findings = check(ui, session, choice, request.task, &mut judge).await;
+        let mut files = request.junit_file.iter().chain(&request.updated_file);
+        let is_stdout_taken = ui.wants_data() || files.any(output::is_stdout);
+        let findings = check(ui, session, choice, request.task, &mut judge, is_stdout_taken).await;
 
         let mut report = Report {
             topics,
@@ -114,12 +126,14 @@ impl Verb for Args {
         if let Some(file) = &request.updated_file
             && report.holds() == Truth::Yes
         {
-            write(file, &judge.as_file())?;
+            output::save_report(ui, file, &judge.as_file())?;
             report
                 .notes
                 .push(format!("wrote {} to {file}", count(judge.matched(), "record")));
         }
-        save_junit(request.junit_file.as_deref(), &report)?;
+        if let Some(file) = &request.junit_file {
+            output::save_report(ui, file, &report.junit()?)?;
+        }
 
         // The exit code counts even if nobody reads the text.
         ui.announce(|ui| report.print(ui))?;
@@ -134,12 +148,12 @@ impl Verb for Args {
 fn replace_old_report(matches: &clap::ArgMatches) -> CliResult {
     let file = matches.get_one::<String>("junit");
 
-    save_junit(file.map(String::as_str), &Report::unfinished(Vec::new()))
+    invalidate_junit(file.map(String::as_str), Vec::new())
 }
 
-fn save_junit(file: Option<&str>, report: &Report) -> CliResult {
+fn invalidate_junit(file: Option<&str>, topics: Vec<String>) -> CliResult {
     match file {
-        Some(file) => write(file, &report.junit()?),
+        Some(file) => output::invalidate_report(file, &Report::unfinished(topics).junit()?),
         None => Ok(()),
     }
 }
@@ -150,6 +164,7 @@ async fn check(
     choice: Choice,
     task: Task,
     judge: &mut Judge,
+    is_stdout_taken: bool,
 ) -> CliResult<Vec<Finding>> {
     let Clients { admin, props } = Clients::open(ui, session, choice, Access::Read).await?;
     let admin = admin.with_timeout(connect_deadline::limit(&ui.common, &props)?);
@@ -158,7 +173,7 @@ async fn check(
     if let [program, words @ ..] = &task.command[..] {
         let mut command = tokio::process::Command::new(system::find_program(program));
         command.args(words).kill_on_drop(true);
-        if ui.wants_data() {
+        if is_stdout_taken {
             command.stdout(std::io::stderr());
         }
         let status = command
@@ -188,8 +203,4 @@ async fn check(
         reading::ensure_exists(&props, topic, None).await?;
     }
     findings.map_err(failed)
-}
-
-fn write(file: &str, text: &str) -> CliResult {
-    kt_frame::process::files::write_report(Path::new(file), text).map_err(|e| CliError::failed(format!("{file}: {e}")))
 }

@@ -10,6 +10,8 @@ pub(super) mod scope;
 
 use std::path::PathBuf;
 
+use kt_frame::args::kind::OptionKind;
+use kt_frame::args::output;
 use kt_frame::args::tool::Purpose;
 use kt_frame::cluster::Session;
 use kt_frame::definition::{Command, Effect, Verb};
@@ -74,7 +76,7 @@ pub struct Args {
     #[arg(long)]
     check: bool,
     /// Like --dry-run, and save the plan for a reviewer: as Markdown if FILE ends in .md, and else as JSON. Repeatable.
-    #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath)]
+    #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath, add = OptionKind::Output)]
     plan: Vec<PathBuf>,
     /// Do exactly what this saved plan says, or nothing if the cluster has changed. Files are read only for secrets.
     #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath)]
@@ -163,7 +165,7 @@ pub async fn run(ui: &mut Ui, session: &Session, args: Args) -> CliResult {
     proposal.check_harms(ui, &args).await?;
 
     if !args.plan.is_empty() {
-        proposal.save(&args.plan, args.sources()).await?;
+        proposal.save(ui, &args.plan, args.sources()).await?;
     }
     if args.only_looks() || proposal.planned.is_empty() {
         return conclude(ui, session, &args, &proposal);
@@ -178,7 +180,7 @@ fn conclude(ui: &mut Ui, session: &Session, args: &Args, proposal: &Proposal) ->
     edits::print_destroyed(ui, planned)?;
     session.note_dry_run(planned);
     remains.iter().try_for_each(|sentence| ui.print_err(sentence))?;
-    for path in &args.plan {
+    for path in args.plan.iter().filter(|path| !output::is_stdout(path)) {
         ui.print_err(&format!("saved a plan of {changes} in {}", path.display()))?;
     }
     match (planned.is_empty(), remains.is_empty()) {

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use anyhow::Context as _;
 use kt_client::admin::Admin;
+use kt_frame::args::output;
 use kt_frame::cluster::{Access, Choice, Session};
 use kt_frame::process::files::write_atomically;
 use kt_frame::process::shutdown;
@@ -103,7 +104,7 @@ impl Proposal {
     }
 
     /// Writes the same plan to each path.
-    pub async fn save(&self, paths: &[PathBuf], sources: Sources) -> CliResult {
+    pub async fn save(&self, ui: &mut Ui, paths: &[PathBuf], sources: Sources) -> CliResult {
         let mut plan = SavedPlan::of(self.edits());
         (plan.sources, plan.servers, plan.losses) = (sources, self.servers.clone(), self.losses.clone());
         plan.notes = [&self.wanted.notes[..], &self.notes, &self.remains].concat();
@@ -115,7 +116,11 @@ impl Proposal {
         }
         for path in paths {
             let text = plan.text_for(path).map_err(std::io::Error::from)?;
-            write_atomically(path, &text).with_context(|| path.display().to_string())?;
+            if output::is_stdout(path) {
+                output::print(ui, &text)?;
+            } else {
+                write_atomically(path, &text).with_context(|| path.display().to_string())?;
+            }
         }
         Ok(())
     }

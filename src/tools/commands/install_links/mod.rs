@@ -54,6 +54,7 @@ impl Verb for Args {
 #[derive(Debug, clap::Args)]
 pub struct Args {
     /// Directory for the links. Created if missing.
+    #[arg(value_parser = kt_frame::args::output::path())]
     dir: PathBuf,
     /// Print as the tools of this Kafka release did, from 2.4 on. With --kafka-home, also write its config files.
     #[arg(long, value_name = "RELEASE")]

@@ -69,6 +69,6 @@ pub(super) struct Args {
     #[command(flatten)]
     pub verdict: VerdictArgs,
     /// Write the result in the format of OpenMessaging Benchmark.
-    #[arg(long, value_name = "FILE", value_parser = names::parse, help_heading = "Verdict")]
+    #[arg(long, value_name = "FILE", value_parser = names::parse, help_heading = "Verdict", add = OptionKind::Output)]
     pub omb_result: Option<String>,
 }

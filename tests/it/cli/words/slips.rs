@@ -120,3 +120,42 @@ fn a_typed_setting_is_obeyed_or_reported() {
         "group.id=shop has no effect",
     );
 }
+
+#[test]
+fn a_dash_is_never_the_name_of_a_written_file() {
+    let (user, _broker) = User::with_broker("--topic t --topic load");
+    user.succeed("echo a | kt produce t && kt export --topics t > t.yaml");
+
+    for (line, start) in [
+        ("kt expect t --junit -", "<?xml"),
+        ("kt expect t -n 1 --like - --update", "{"),
+        ("kt perf-test producer load -n 5 --junit -", "<?xml"),
+        ("kt perf-test producer load -n 5 --markdown -", "### kt perf-test"),
+        ("kt perf-test producer load -n 5 --report -", "<!"),
+        ("kt reassign-partitions plan --save-snapshot -", "{"),
+    ] {
+        let printed = user.succeed(line);
+        assert!(printed.starts_with(start), "{line}: {printed}");
+        assert!(
+            printed.matches("<?xml").count() <= 1 && !printed.contains("records sent"),
+            "{printed}"
+        );
+    }
+
+    assert_eq!(user.succeed("kt export - --topics t"), user.succeed("cat t.yaml"));
+    user.succeed("sed 's/partitions: 1/partitions: 2/' t.yaml | kt apply - --plan - > plan.json");
+    user.succeed("kt apply --from-plan plan.json");
+
+    user.fail("kt expect t --junit - --json", "would both write to standard output");
+    user.fail("kt perf-test producer load --junit - --report -", "would both write");
+    for line in [
+        "kt install-links -",
+        "kt backup create -",
+        "kt dev --data-dir - -- true",
+        "kt produce t --failed-lines - < /dev/null",
+        "kt groups reset g --topic t --to-earliest --execute --undo-file -",
+    ] {
+        user.fail(line, "./-");
+    }
+    assert!(!user.path("-").exists());
+}
