@@ -1,5 +1,5 @@
-//! Followers copy their partitions from the leaders: one task per leader, one request at a time (Kafka:
-//! `ReplicaFetcherManager`, `AbstractFetcherThread`).
+//! Followers copy their partitions from the leaders: one task per leader, and one request at a time in each of
+//! its two `lanes` (Kafka: `ReplicaFetcherManager`, `AbstractFetcherThread`).
 
 use std::collections::{BTreeMap, HashMap};
 use std::io;
@@ -11,6 +11,8 @@ use kt_formats::wire::messages::fetch_response::PartitionData;
 use kt_formats::wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use kt_formats::wire::messages::{BrokerId, FetchRequest, ListOffsetsRequest, TopicName};
 use kt_formats::wire::protocol::StrBytes;
+use parking_lot::Mutex;
+use tokio::sync::Notify;
 use tokio::sync::watch::Receiver;
 use tokio::sync::watch::error::RecvError;
 use tokio::task::JoinHandle;
@@ -18,6 +20,7 @@ use tokio::time::Instant;
 use uuid::Uuid;
 
 use super::Partition;
+use super::lanes::{Lane, Lanes};
 use super::replication::LeaderData;
 use crate::config::{Key, key};
 use crate::link::{LinkError, Peer};
@@ -84,7 +87,16 @@ struct Fetcher(JoinHandle<()>);
 
 impl Fetcher {
     fn start(node: Arc<Node>, leader: i32) -> Self {
-        Self(tokio::spawn(async move { Source { node, leader }.follow().await }))
+        let source = Source {
+            node,
+            leader,
+            lanes: Mutex::default(),
+            has_new_busy_partition: Notify::new(),
+        };
+
+        Self(tokio::spawn(async move {
+            tokio::join!(source.follow(Lane::Main), source.follow(Lane::Busy));
+        }))
     }
 }
 
@@ -104,27 +116,26 @@ struct FetchTarget {
 struct Source {
     node: Arc<Node>,
     leader: i32,
+    lanes: Mutex<Lanes>,
+    has_new_busy_partition: Notify,
 }
 
 impl Source {
-    async fn follow(&self) {
+    async fn follow(&self, lane: Lane) {
         let mut changes = self.node.replicas().changes();
         let mut paused: HashMap<(Uuid, i32), Instant> = HashMap::new();
         let mut next_warning = None;
         loop {
             changes.borrow_and_update();
             paused.retain(|_, until| *until > Instant::now());
-            let wanted = self.wanted(&mut paused);
+            let wanted = self.wanted(lane, &mut paused);
             let next_attempt = paused.values().min().copied();
             if wanted.is_empty() {
-                let wait = async {
-                    match next_attempt {
-                        Some(at) => tokio::time::sleep_until(at).await,
-                        None => std::future::pending().await,
-                    }
-                };
+                // The main lane must look again in any case, because the busy lane hands its idle partitions back.
+                let next_attempt = next_attempt.unwrap_or_else(|| Instant::now() + MAX_PAUSE);
                 tokio::select! {
-                    () = wait => {}
+                    () = tokio::time::sleep_until(next_attempt) => {}
+                    () = self.has_new_busy_partition.notified(), if lane == Lane::Busy => {}
                     changed = changes.changed() => if changed.is_err() { return },
                 }
                 continue;
@@ -148,7 +159,10 @@ impl Source {
                     paused.extend(failed.into_iter().map(|id| (id, Instant::now() + BACKOFF)));
                 }
                 Err(e) => {
-                    self.report(&e, next_warning.get_or_insert(started + FIRST_WARNING));
+                    // The busy lane's partitions return to the main lane, so one warning is enough.
+                    if lane == Lane::Main {
+                        self.report(&e, next_warning.get_or_insert(started + FIRST_WARNING));
+                    }
                     let _ = tokio::time::timeout(BACKOFF, changes.changed()).await;
                 }
             }
@@ -168,8 +182,22 @@ impl Source {
         *next_warning = Instant::now() + WARNING_INTERVAL;
     }
 
-    fn wanted(&self, paused: &mut HashMap<(Uuid, i32), Instant>) -> Vec<FetchTarget> {
-        let (followed, now_ms) = (self.node.replicas().followed(self.leader), self.node.now_ms());
+    fn partitions_of(&self, lane: Lane) -> Vec<Arc<Partition>> {
+        let replicas = self.node.replicas();
+        let mut lanes = self.lanes.lock();
+
+        if lane == Lane::Busy {
+            return replicas.followed_among(self.leader, &lanes.for_busy(Instant::now()));
+        }
+
+        let mut followed = replicas.followed(self.leader);
+        followed.retain(|partition| lanes.is_for_main(&partition.tp));
+        followed
+    }
+
+    /// Chooses the partitions of a lane's next fetch.
+    fn wanted(&self, lane: Lane, paused: &mut HashMap<(Uuid, i32), Instant>) -> Vec<FetchTarget> {
+        let now_ms = self.node.now_ms();
         let limits = &self.node.replicas().throttles().follower;
         let wanted = |partition: Arc<Partition>| {
             let id = (partition.topic_id, partition.tp.partition);
@@ -190,7 +218,11 @@ impl Source {
                 offset,
             })
         };
-        followed.into_iter().filter_map(wanted).collect()
+        let targets: Vec<_> = self.partitions_of(lane).into_iter().filter_map(wanted).collect();
+
+        let partitions = targets.iter().map(|target| target.partition.tp.clone());
+        self.lanes.lock().begin_fetch(lane, partitions.collect());
+        targets
     }
 
     fn peer(&self) -> io::Result<Peer> {
@@ -202,6 +234,7 @@ impl Source {
     async fn fetch(&self, wanted: &[FetchTarget]) -> Result<Vec<(Uuid, i32)>, LinkError> {
         let config = self.node.config();
         let int = |key: Key| config.i32(key);
+        let partition_max_bytes = int(key!("replica.fetch.max.bytes"));
         let mut topics: Vec<FetchTopic> = Vec::new();
         for w in wanted {
             let Ok((_, last_epoch)) = w.partition.fetch_position() else {
@@ -213,7 +246,7 @@ impl Source {
                 .with_fetch_offset(w.offset)
                 .with_last_fetched_epoch(last_epoch)
                 .with_log_start_offset(w.partition.log().map_or(-1, |log| log.log_start_offset()))
-                .with_partition_max_bytes(int(key!("replica.fetch.max.bytes")));
+                .with_partition_max_bytes(partition_max_bytes);
             match topics.last_mut().filter(|t| t.topic_id == w.partition.topic_id) {
                 Some(topic) => topic.partitions.push(partition),
                 None => topics.push(
@@ -268,6 +301,10 @@ impl Source {
         replicas.throttles().follower.record(&partition.tp, bytes, now_ms);
         if bytes > 0 {
             replicas.on_copied(partition);
+
+            if self.lanes.lock().note_records(&partition.tp, Instant::now()) {
+                self.has_new_busy_partition.notify_one();
+            }
         }
         let applied = match error {
             ErrorCode::NONE => {

@@ -240,10 +240,15 @@ impl ReplicaManager {
     /// because a response has no room for all (Kafka: `PartitionStates.updateAndMoveToEnd`).
     pub(super) fn followed(&self, leader: i32) -> Vec<Arc<Partition>> {
         let partitions = self.partitions.read();
-        let follows = |p: &&Arc<Partition>| p.leader() == leader && p.health().failure().is_none();
-        let mut followed: Vec<_> = partitions.values().filter(follows).cloned().collect();
-        followed.sort_by_cached_key(|p| (p.last_copy.load(Ordering::Relaxed), p.topic_id, p.tp.partition));
-        followed
+
+        in_fetch_order(partitions.values(), leader)
+    }
+
+    /// Like [`Self::followed`], among these partitions.
+    pub(super) fn followed_among(&self, leader: i32, candidates: &[TopicPartition]) -> Vec<Arc<Partition>> {
+        let partitions = self.partitions.read();
+
+        in_fetch_order(candidates.iter().filter_map(|tp| partitions.get(tp)), leader)
     }
 
     /// Notes that a partition received records from its leader.
@@ -832,6 +837,14 @@ fn read_checkpoint(dir: &Path, name: &str) -> io::Result<BTreeMap<TopicPartition
         Err(LogError::Io(e)) => Err(e),
         Err(_) => Ok(BTreeMap::new()),
     }
+}
+
+fn in_fetch_order<'a>(partitions: impl Iterator<Item = &'a Arc<Partition>>, leader: i32) -> Vec<Arc<Partition>> {
+    let follows = |p: &&Arc<Partition>| p.leader() == leader && p.health().failure().is_none();
+    let mut followed: Vec<_> = partitions.filter(follows).cloned().collect();
+
+    followed.sort_by_cached_key(|p| (p.last_copy.load(Ordering::Relaxed), p.topic_id, p.tp.partition));
+    followed
 }
 
 #[cfg(test)]

@@ -5,7 +5,8 @@
 //! the order `leadership`, `log`, `progress`.
 //!
 //! A leader tracks its followers' offsets and moves the high watermark (`progress`), and asks the controller to change
-//! the ISR (`isr`). A follower copies from its leader in `fetcher`.
+//! the ISR (`isr`). A follower copies from its leader in `fetcher`, and keeps idle partitions
+//! out of the way of busy ones with `lanes`.
 //!
 //! A replica belongs to the log directory that contains its files. To move one, `mover` copies it into a `-future` log
 //! and swaps the two under the log's lock. Closed segments are opened on demand, and partitions close their files if
@@ -18,6 +19,7 @@ pub mod fetch;
 pub mod fetch_session;
 pub(crate) mod fetcher;
 pub(crate) mod isr;
+mod lanes;
 pub mod manager;
 pub(crate) mod mover;
 mod open_files;
