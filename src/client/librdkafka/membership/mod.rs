@@ -1,5 +1,8 @@
 //! Group membership without fetching: librdkafka joins the group, sends heartbeats and commits, while a [`Fetcher`]
-//! reads the records. All partitions stay paused in librdkafka. Feature `librdkafka`.
+//! reads the records. Feature `librdkafka`.
+//!
+//! librdkafka is told to consume none of the assigned partitions. Even for a paused partition it would look up an
+//! offset, and it scans all partitions for each of those requests.
 //!
 //! The *reader* is the code that uses a [`Member`]: it fetches the assigned partitions, processes their records, and
 //! tells the member its *position*, the next offset in each partition.
@@ -21,8 +24,8 @@ use std::thread::JoinHandle;
 use std::time::Duration;
 
 use parking_lot::{Mutex, MutexGuard};
-use rdkafka::consumer::{BaseConsumer, CommitMode, Consumer as _, ConsumerContext, Rebalance};
-
+use rdkafka::consumer::{BaseConsumer, CommitMode, Consumer as _, ConsumerContext, RebalanceProtocol};
+use rdkafka::types::RDKafkaRespErr;
 use rdkafka::{Offset, TopicPartitionList};
 use tokio::sync::mpsc;
 
@@ -47,6 +50,8 @@ pub(crate) use self::positions::Position;
 
 /// The timeout of lookups that a member can do without: start offsets, topic ids, and broker addresses.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
+/// librdkafka searches a request's list of partitions for each partition in the response, so longer lists are split.
+const MAX_PARTITIONS_PER_REQUEST: usize = 1000;
 /// How many brokers a fetcher is told about, besides the bootstrap servers.
 const MAX_KNOWN_BROKERS: usize = 10;
 /// The default of `auto.commit.interval.ms`.
@@ -140,7 +145,7 @@ impl Context {
 }
 
 impl ConsumerContext for Context {
-    fn pre_rebalance(&self, consumer: &BaseConsumer<Self>, rebalance: &Rebalance<'_>) {
+    fn rebalance(&self, consumer: &BaseConsumer<Self>, event: RDKafkaRespErr, partitions: &mut TopicPartitionList) {
         let state = self.state();
 
         // The higher count makes `Turn::is_over` true, which asks the reader to end its turn. Taking the lock and
@@ -148,21 +153,33 @@ impl ConsumerContext for Context {
         state.turn_lock.rebalances.fetch_add(1, Ordering::SeqCst);
         drop(state.turn_lock.reading.lock());
 
-        if state.auto_commit && matches!(rebalance, Rebalance::Revoke(_)) {
+        if state.auto_commit && event == RDKafkaRespErr::RD_KAFKA_RESP_ERR__REVOKE_PARTITIONS {
             // This fails if the group has already removed the member. The next owner then reads the records again.
             let _ = state.positions.commit_at_rebalance(consumer);
         }
-    }
 
-    fn post_rebalance(&self, consumer: &BaseConsumer<Self>, rebalance: &Rebalance<'_>) {
-        if let Rebalance::Assign(partitions) = rebalance {
-            // Keep librdkafka from fetching. If this fails, its fetches are merely wasted.
-            let _ = consumer.pause(partitions);
-            self.state()
-                .positions
-                .forget_reassigned(partitions.elements().iter().map(partition_of));
+        let is_assignment = event == RDKafkaRespErr::RD_KAFKA_RESP_ERR__ASSIGN_PARTITIONS;
+        let is_incremental = matches!(consumer.rebalance_protocol(), RebalanceProtocol::Cooperative);
+        let partitions: Vec<_> = partitions.elements().iter().map(partition_of).collect();
+
+        if !is_incremental {
+            state.positions.revoke_all();
         }
-        self.state().has_rebalanced.store(true, Ordering::Release);
+        if is_assignment {
+            state.positions.assign(partitions);
+        } else {
+            state.positions.revoke(&partitions);
+        }
+
+        // The rebalance waits for one of these calls. They fail only after a fatal error, which the poll loop reports.
+        let nothing = TopicPartitionList::new();
+        let _ = match (is_assignment, is_incremental) {
+            (true, true) => consumer.incremental_assign(&nothing),
+            (true, false) => consumer.assign(&nothing),
+            (false, true) => consumer.incremental_unassign(&nothing),
+            (false, false) => consumer.unassign(),
+        };
+        state.has_rebalanced.store(true, Ordering::Release);
     }
 }
 

@@ -19,7 +19,7 @@ use rdkafka::consumer::{BaseConsumer, CommitMode, Consumer as _};
 use rdkafka::topic_partition_list::TopicPartitionListElem;
 use rdkafka::{Offset, TopicPartitionList};
 
-use super::{Context, LOOKUP_TIMEOUT, MemberSettings};
+use super::{Context, LOOKUP_TIMEOUT, MAX_PARTITIONS_PER_REQUEST, MemberSettings};
 use crate::consumer::catalog::Incarnation;
 use crate::consumer::{Policy, Unprocessed};
 use crate::error::ApiError;
@@ -65,6 +65,8 @@ pub(super) struct Positions {
     /// The records that the reader has passed on, but that have not arrived yet, for example at the other end of a
     /// pipe. If this is set, periodic commits stop before the first of them.
     pub unprocessed: OnceLock<Arc<dyn Unprocessed>>,
+    /// The partitions that the group has given to this member.
+    assigned: Mutex<BTreeSet<TopicPartition>>,
     current: Mutex<BTreeMap<TopicPartition, Position>>,
     /// What this member has committed last.
     committed: Mutex<BTreeMap<TopicPartition, Position>>,
@@ -75,6 +77,7 @@ impl Positions {
         Self {
             settings,
             unprocessed: OnceLock::new(),
+            assigned: Mutex::default(),
             current: Mutex::default(),
             committed: Mutex::default(),
         }
@@ -88,15 +91,33 @@ impl Positions {
         self.current.lock().clear();
     }
 
-    /// Drops old positions in newly assigned partitions, because another member may have read further in the meantime.
-    /// A private group has no other member, so its positions are kept.
-    pub fn forget_reassigned(&self, partitions: impl Iterator<Item = TopicPartition>) {
+    /// Adds partitions to the assignment, and drops their old positions, because another member may have read further in
+    /// the meantime. A private group has no other member, so its positions are kept.
+    pub fn assign(&self, partitions: Vec<TopicPartition>) {
         if !self.settings.group.is_private {
             let mut current = self.current.lock();
-            for partition in partitions {
-                current.remove(&partition);
+            for partition in &partitions {
+                current.remove(partition);
             }
         }
+
+        self.assigned.lock().extend(partitions);
+    }
+
+    pub fn revoke(&self, partitions: &[TopicPartition]) {
+        let mut assigned = self.assigned.lock();
+
+        for partition in partitions {
+            assigned.remove(partition);
+        }
+    }
+
+    pub fn revoke_all(&self) {
+        self.assigned.lock().clear();
+    }
+
+    pub fn assigned(&self) -> BTreeSet<TopicPartition> {
+        self.assigned.lock().clone()
     }
 
     /// The position at which the member resumes after a rebalance, if it still has one.
@@ -180,8 +201,7 @@ impl Positions {
         mode: CommitMode,
         first_offsets: fn(&dyn Unprocessed) -> HashMap<TopicPartition, i64>,
     ) -> Result<(), ApiError> {
-        let assigned = consumer.assignment().map_err(|e| to_api_error(&e))?;
-        let assigned: BTreeSet<_> = assigned.elements().iter().map(partition_of).collect();
+        let assigned = self.assigned();
         let mut positions = self.current.lock().clone();
         positions.retain(|partition, _| assigned.contains(partition));
 
@@ -196,18 +216,22 @@ impl Positions {
 
         self.refresh_topics(positions.keys());
         positions.retain(|partition, position| self.is_of_current_topic(partition, *position));
-        if positions.is_empty() {
-            return Ok(());
-        }
 
-        let list = to_native_list(&positions)?;
-        self.committed.lock().extend(positions);
-        consumer.commit(&list, mode).map_err(|e| to_api_error(&e))
+        let positions = Vec::from_iter(positions);
+        self.committed.lock().extend(positions.iter().cloned());
+
+        // After an error, the other parts are not tried, because each could wait for the same timeout.
+        for part in positions.chunks(MAX_PARTITIONS_PER_REQUEST) {
+            consumer
+                .commit(&to_native_list(part)?, mode)
+                .map_err(|e| to_api_error(&e))?;
+        }
+        Ok(())
     }
 }
 
 /// Converts positions to the list that librdkafka commits.
-fn to_native_list(positions: &BTreeMap<TopicPartition, Position>) -> Result<TopicPartitionList, ApiError> {
+fn to_native_list(positions: &[(TopicPartition, Position)]) -> Result<TopicPartitionList, ApiError> {
     let mut list = TopicPartitionList::new();
 
     for (partition, position) in positions {

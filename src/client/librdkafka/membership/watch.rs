@@ -22,7 +22,7 @@ use rdkafka::{Offset, TopicPartitionList};
 use tokio::sync::mpsc;
 
 use super::positions::{Position, Positions, leader_epochs, partition_of};
-use super::{Assigned, AssignmentUpdate, Context, LOOKUP_TIMEOUT};
+use super::{Assigned, AssignmentUpdate, Context, LOOKUP_TIMEOUT, MAX_PARTITIONS_PER_REQUEST};
 use crate::consumer::Start;
 use crate::error::ApiError;
 use crate::librdkafka::consume::{subscribed_topics, to_fatal_error};
@@ -55,7 +55,7 @@ impl PollLoop {
                 committed_at = Instant::now();
             }
 
-            // Partitions are paused, so polling returns only errors. It also runs the callbacks.
+            // librdkafka consumes no partition, so polling returns only errors. It also runs the callbacks.
             let fatal_error = match self.consumer.poll(POLL_TIMEOUT) {
                 Some(Err(e)) => self.fatal_error(&e),
                 _ => self.context.data.fatal(),
@@ -90,24 +90,42 @@ impl PollLoop {
 
     /// Returns the assigned partitions and where to start in each.
     fn assignment(&self) -> Result<Vec<Assigned>, ApiError> {
-        let assigned = self.consumer.assignment().map_err(|e| to_api_error(&e))?;
-        if assigned.count() == 0 {
-            return Ok(Vec::new());
+        let partitions = Vec::from_iter(self.positions().assigned());
+        self.positions().refresh_topics(partitions.iter());
+
+        let mut assignment = Vec::new();
+        for part in partitions.chunks(MAX_PARTITIONS_PER_REQUEST) {
+            let Some(starts) = self.starts_in(part)? else {
+                return Ok(Vec::new());
+            };
+            assignment.extend(starts);
         }
 
+        if self.positions().settings.group.commits_starts {
+            for part in assignment.chunks_mut(MAX_PARTITIONS_PER_REQUEST) {
+                self.look_up_starts(part);
+            }
+        }
+        Ok(assignment)
+    }
+
+    /// Returns `None` if the committed offsets are not available now.
+    fn starts_in(&self, partitions: &[TopicPartition]) -> Result<Option<Vec<Assigned>>, ApiError> {
         // An incarnation identifies a topic from its creation to its deletion. The incarnations are read before the
         // committed offsets. If a topic is recreated in between, its offsets are attributed to the old incarnation, and
         // are dropped.
         let positions = self.positions();
-        let partitions: Vec<_> = assigned.elements().iter().map(partition_of).collect();
-        positions.refresh_topics(partitions.iter());
         let incarnations: HashMap<_, _> = partitions
             .iter()
             .map(|partition| (partition, positions.incarnation(partition)))
             .collect();
 
-        let Some(mut committed) = self.committed_offsets(assigned)? else {
-            return Ok(Vec::new());
+        let mut list = TopicPartitionList::new();
+        for partition in partitions {
+            list.add_partition(&partition.topic, partition.partition);
+        }
+        let Some(mut committed) = self.committed_offsets(list)? else {
+            return Ok(None);
         };
 
         // A partition that was created after the consumer started may have to be read from its start. That depends on
@@ -143,11 +161,7 @@ impl PollLoop {
                 leader_epoch,
             });
         }
-
-        if positions.settings.group.commits_starts {
-            self.look_up_starts(&mut assignment);
-        }
-        Ok(assignment)
+        Ok(Some(assignment))
     }
 
     /// Fetches the group's offsets in these partitions. Returns `None` if they are not available now. The member then
