@@ -17,6 +17,7 @@ pub fn of(edits: &[Edit], losses: &[Loss], occasion: Occasion) -> Vec<Harm> {
     let harms = [
         repartitioned_state(edits),
         moved_keys(losses),
+        possibly_moved_keys(losses),
         unnamed_retention(edits, losses, occasion),
     ];
 
@@ -75,6 +76,26 @@ fn moved_keys(losses: &[Loss]) -> Option<Harm> {
             list("topic", &topics)
         ),
         "create a compacted topic with more partitions, and import an export of the records, which places them by their keys",
+    ))
+}
+
+fn possibly_moved_keys(losses: &[Loss]) -> Option<Harm> {
+    let doubtful = losses
+        .iter()
+        .filter(|loss| loss.cause.may_be_moved_keys() && internal::contents(&loss.topic).is_none());
+    let topics: Vec<_> = doubtful.map(|loss| &loss.topic).collect();
+    if topics.is_empty() {
+        return None;
+    }
+
+    Some(Harm::new(
+        HarmId::SPLIT_KEYS,
+        format!(
+            "the cleanup.policy of {} cannot be read. If it is compact, the keys would move to other partitions, where \
+             new values and tombstones no longer replace the old ones",
+            list("topic", &topics)
+        ),
+        "run the command as a user with the DescribeConfigs permission on the topic",
     ))
 }
 

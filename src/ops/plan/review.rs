@@ -158,8 +158,8 @@ impl Gate {
         for harm in harms::of(&edits, &losses, occasion) {
             reviewer.consent.permit(harm)?;
         }
-        // That was a harm, and has been accepted.
-        losses.retain(|loss| loss.cause != Cause::MovedKeys);
+        // These were harms, and have been accepted.
+        losses.retain(|loss| loss.cause != Cause::MovedKeys && !loss.cause.may_be_moved_keys());
 
         let Some(ask) = &reviewer.ask else {
             if let Some(tell) = reviewer.tell

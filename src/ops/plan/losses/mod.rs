@@ -71,6 +71,11 @@ impl Cause {
     fn is_deletion(&self) -> bool {
         *self == Self::Deletion
     }
+
+    /// Whether a topic gets more partitions, and nothing shows that it is not compacted.
+    pub(super) fn may_be_moved_keys(&self) -> bool {
+        matches!(self, Self::Unknown(reason) if reason.starts_with(wording::HIDDEN_POLICY))
+    }
 }
 
 /// The records of a topic that a change threatens.

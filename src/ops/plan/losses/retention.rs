@@ -93,8 +93,15 @@ pub(super) async fn threats(
                         edits,
                     };
 
-                    causes_of_loss(&settings, gains_partitions)
-                        .unwrap_or_else(|| vec![Cause::Unknown("the new retention is not known".to_owned())])
+                    let mut causes = causes_of_loss(&settings)
+                        .unwrap_or_else(|| vec![Cause::Unknown("the new retention is not known".to_owned())]);
+
+                    // With more partitions, keys move to other partitions. Compaction works within one partition, so a
+                    // new record or tombstone no longer replaces the old record of its key.
+                    if gains_partitions && is_compacted(&settings) {
+                        causes.push(Cause::MovedKeys);
+                    }
+                    causes
                 }
                 Err(e) if e.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => Vec::new(),
                 Err(e) => {
@@ -124,16 +131,10 @@ fn lifts_retention(edit: &CleanupEdit<'_>) -> bool {
 
 /// Judges more partitions by the topic's records, because reading its configs has failed with `error`.
 async fn cause_of_growth(admin: &Admin, topic: &str, error: &ApiError) -> Option<Cause> {
-    let mut target = Target::new(admin, topic);
-
-    match target.looks_compacted().await {
+    match Target::new(admin, topic).looks_compacted().await {
         Truth::Yes => Some(Cause::MovedKeys),
         Truth::No => None,
-        Truth::Unknown(()) => {
-            let has_keys = target.shows_keys().await;
-
-            has_keys.then(|| Cause::Unknown(format!("{HIDDEN_POLICY}: {}", error.text())))
-        }
+        Truth::Unknown(()) => Some(Cause::Unknown(format!("{HIDDEN_POLICY}: {}", error.text()))),
     }
 }
 
@@ -151,8 +152,15 @@ async fn broker_configs(admin: &Admin, edits: &[CleanupEdit<'_>]) -> Option<Vec<
     configs.ok()
 }
 
+/// If the new policy is not known, the present one counts.
+fn is_compacted(settings: &Settings<'_>) -> bool {
+    let policy = settings.after(&POLICY).or_else(|| settings.before(&POLICY));
+
+    policy.is_some_and(|policy| policy.contains("compact"))
+}
+
 /// Compares a topic's settings before and after, and returns why it loses records. `None` if a needed value is unknown.
-fn causes_of_loss(settings: &Settings<'_>, gains_partitions: bool) -> Option<Vec<Cause>> {
+fn causes_of_loss(settings: &Settings<'_>) -> Option<Vec<Cause>> {
     let policy_before = settings.before(&POLICY)?;
     let policy_after = settings.after(&POLICY)?;
 
@@ -193,12 +201,6 @@ fn causes_of_loss(settings: &Settings<'_>, gains_partitions: bool) -> Option<Vec
             || is_lowered(&COMPACTION_LAG_MS)?
         {
             causes.push(Cause::Compaction);
-        }
-
-        // With more partitions, keys move to other partitions. Compaction works within one partition, so a new record
-        // or tombstone no longer replaces the old record of its key.
-        if gains_partitions {
-            causes.push(Cause::MovedKeys);
         }
     }
     Some(causes)

@@ -11,8 +11,8 @@ use super::{Cause, Loss};
 use crate::time::short_duration;
 use crate::words::count;
 
-/// Begins the reason of a [`Cause::Unknown`] if a topic with keys gets more partitions, and may be compacted. A cause of
-/// its own would change the format of saved plans.
+/// Begins the reason of a [`Cause::Unknown`] if a topic that may be compacted gets more partitions. A cause of its
+/// own would change the format of saved plans.
 pub(super) const HIDDEN_POLICY: &str = "its cleanup.policy cannot be read";
 
 /// `topic orders loses 12 records, and is read by group billing`
