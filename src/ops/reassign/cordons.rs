@@ -13,6 +13,7 @@ use kt_client::wording::brief;
 use kt_formats::features::METADATA_VERSION;
 use kt_formats::wire::ErrorCode;
 use kt_formats::{TopicPartition, boxed};
+use serde::{Deserialize, Serialize};
 
 use super::planner::Move;
 use super::survey::live_brokers;
@@ -23,12 +24,15 @@ pub const CONFIG: &str = "cordoned.log.dirs";
 /// The first level of `metadata.version` that Kafka 4.4 has added.
 const LEVEL_OF_4_4: i16 = 31;
 
-#[derive(Clone, Debug, Default)]
+/// Its JSON form is a part of a snapshot.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct Cordons {
     /// Only a running broker tells whether it is cordoned.
     pub brokers: BTreeSet<i32>,
     /// Whether the cluster also refuses a replica that stays where it is. Kafka 4.3 refuses no list, but kt gives a
     /// cordoned broker no new replica there either.
+    #[serde(default)]
     pub refuses_existing: bool,
 }
 

@@ -1,7 +1,7 @@
 //! Turns what a user wants into moves and elections, for every front.
 //!
 //! The `planner` knows only a [`Snapshot`], which is a file format. This module adds what a live cluster says besides:
-//! its cordons, and the partitions that their preferred leader does not lead.
+//! the partitions that their preferred leader does not lead.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -31,7 +31,6 @@ pub enum Objective {
 /// What a snapshot does not record. The default is for a plan from a file.
 #[derive(Debug, Default)]
 pub struct Surroundings {
-    pub cordons: Cordons,
     /// The real leader of each partition. They are read only to balance them.
     leaders: BTreeMap<TopicPartition, i32>,
 }
@@ -88,7 +87,7 @@ pub async fn survey(admin: &Admin, options: &Options<'_>) -> Result<(Snapshot, S
         Cordons::read(admin),
         read_leaders
     )?;
-    Ok((snapshot, Surroundings { cordons, leaders }))
+    Ok((Snapshot { cordons, ..snapshot }, Surroundings { leaders }))
 }
 
 impl Objective {
@@ -116,7 +115,7 @@ impl Objective {
         is_chosen: &dyn Fn(&str) -> bool,
         excluded: &BTreeSet<i32>,
     ) -> Result<Outline, Refusal> {
-        let cordons = &surroundings.cordons;
+        let cordons = &snapshot.cordons;
         let Proposal { moves, shortfalls } = match self {
             Self::Search(goal) => planner::plan_with_cordons(snapshot, goal, is_chosen, excluded, cordons),
             Self::Replace(replacement) => direct::replace(snapshot, *replacement, is_chosen, excluded),

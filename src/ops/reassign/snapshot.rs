@@ -4,17 +4,24 @@ use std::collections::HashSet;
 
 use serde::{Deserialize, Serialize};
 
+use super::cordons::Cordons;
+
+/// Version 2 has added the cordons.
+pub(super) const VERSION: u32 = 2;
+
 /// The largest total size that is accepted, 256 PiB, so that sums of sizes cannot overflow.
 const MAX_TOTAL_BYTES: i128 = 1 << 58;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Snapshot {
-    /// The format version, which must be 1. A file without a version counts as version 1.
+    /// The format version, which may be omitted.
     #[serde(default)]
     pub version: Option<u32>,
     /// The brokers that are running.
     pub brokers: Vec<Broker>,
+    #[serde(default)]
+    pub cordons: Cordons,
     pub partitions: Vec<Partition>,
 }
 
@@ -43,8 +50,10 @@ impl Snapshot {
     /// # Errors
     /// The snapshot has an unknown version, or describes an impossible cluster.
     pub fn check(&self) -> Result<(), String> {
-        if let Some(version) = self.version.filter(|version| *version != 1) {
-            return Err(format!("it has version {version}, and this kt reads version 1"));
+        if let Some(version) = self.version.filter(|version| !(1..=VERSION).contains(version)) {
+            return Err(format!(
+                "it has version {version}, and this kt reads versions 1 to {VERSION}"
+            ));
         }
 
         let mut ids = HashSet::new();

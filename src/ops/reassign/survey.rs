@@ -12,9 +12,10 @@ use kt_formats::TopicPartition;
 use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 
+use super::cordons::Cordons;
 use super::planner::Move;
 use super::replicas::{Assignment, Placement};
-use super::snapshot::{Broker, Partition, Snapshot};
+use super::snapshot::{Broker, Partition, Snapshot, VERSION};
 use crate::health::answer_limit;
 use crate::words::count;
 
@@ -89,8 +90,8 @@ pub async fn hidden_on(admin: &Admin, brokers: &BTreeSet<i32>) -> Result<BTreeSe
     crate::lag::hidden_topics(admin, &topics).await
 }
 
-/// Takes a snapshot for the planner. A moving partition is recorded with its target replicas. The brokers in
-/// `may_be_silent` need not report their log directories.
+/// Takes a snapshot for the planner, without the cordons. A moving partition is recorded with its target replicas. The
+/// brokers in `may_be_silent` need not report their log directories.
 ///
 /// # Errors
 /// The cluster, or a broker that counts as running, does not respond or refuses.
@@ -146,8 +147,9 @@ pub async fn snapshot(admin: &Admin, may_be_silent: &BTreeSet<i32>) -> Result<Sn
         capacity_bytes: all_disks.get(&node.id).and_then(Disks::capacity_bytes),
     });
     Ok(Snapshot {
-        version: Some(1),
+        version: Some(VERSION),
         brokers: brokers.collect(),
+        cordons: Cordons::default(),
         partitions,
     })
 }

@@ -198,7 +198,9 @@ pub(crate) async fn run(ui: &mut Ui, session: &Session, admin: &Admin, request: 
     for (partition, running) in &current {
         settled.insert(partition.clone(), Placement::during(running).target);
     }
-    harms::check_min_isr(admin, &moves_from(&settled, plan), ui.consent()).await?;
+    let moves = moves_from(&settled, plan);
+    harms::check_min_isr(admin, &moves, ui.consent()).await?;
+    harms::check_racks(admin, &moves, ui.consent()).await?;
 
     let has_replicas = |(partition, replicas): &(TopicPartition, Vec<i32>)| now.get(partition) == Some(replicas);
     let is_in_place = plan.partitions.iter().all(has_replicas) && plan.log_dirs.is_empty();
@@ -279,6 +281,7 @@ pub(crate) async fn run_in_phases(
     }
 
     harms::check_min_isr(admin, &moves, ui.consent()).await?;
+    harms::check_racks(admin, &moves, ui.consent()).await?;
 
     let planned = edits::planned(moves.iter().map(Move::edit));
     ui.announce(|ui| session.print_edits(ui, &planned))?;

@@ -80,6 +80,7 @@ pub(crate) async fn has_left_overs(admin: &Admin) -> CliResult<bool> {
 /// Not all were made, or not everything was cleaned up. The message says how to go on.
 pub async fn run(ui: &mut Ui, session: &Session, admin: &Admin, moves: Vec<Move>, pace: Pace) -> CliResult {
     harms::check_min_isr(admin, &moves, ui.consent()).await?;
+    harms::check_racks(admin, &moves, ui.consent()).await?;
 
     reach(ui, session, admin, moves, &Options::at(pace)).await
 }

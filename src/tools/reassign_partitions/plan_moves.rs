@@ -24,7 +24,6 @@ use serde_json::json;
 
 use super::args::check_wait_limit;
 use super::moving::{self, size};
-use super::plan_format::joined;
 use kt_ops::topics::TopicFilter;
 
 pub static MOVES: Shape = Shape {
@@ -53,6 +52,18 @@ pub(crate) struct PlanMoves {
     pub save_snapshot: Option<String>,
     pub pace: Pace,
     pub time_limit: Option<Duration>,
+}
+
+impl PlanMoves {
+    /// The brokers that the goal drains or demotes.
+    fn relieved_brokers(&self) -> BTreeSet<i32> {
+        let mut options = Options::default();
+        if let Some(goal) = &self.goal {
+            goal.demand(&mut options);
+        }
+
+        &options.drained | &options.demoted
+    }
 }
 
 /// What happens to a plan after it is printed.
@@ -91,26 +102,25 @@ pub(crate) async fn run(
     let (mut snapshot, surroundings) = ui
         .waiting("asking the brokers", objective::survey(admin, &options))
         .await?;
-    let cordoned = &surroundings.cordons.brokers;
     if let Some(path) = &request.save_snapshot {
-        save_snapshot(ui, path, &snapshot, cordoned)?;
+        save_snapshot(path, &snapshot)?;
     }
 
-    let relieved = &options.drained | &options.demoted;
+    let relieved = request.relieved_brokers();
     let running: BTreeSet<_> = snapshot.brokers.iter().map(|broker| broker.id).collect();
     let Some(outline) = find_moves(ui, &mut snapshot, request, &surroundings)? else {
         return Ok(());
     };
     harms::check_min_isr(admin, &outline.moves, ui.consent()).await?;
+    if request.is_rack_aware {
+        harms::check_racks(admin, &outline.moves, ui.consent()).await?;
+    }
     if execution == Execution::AtOnce && !outline.moves.is_empty() {
         check_wait_limit(ui, session)?;
     }
 
-    announce(ui, &snapshot, &outline, &request.pace)?;
+    announce(ui, &snapshot, &outline, request)?;
     let Outline { moves, elections, .. } = outline;
-    for id in cordoned - &relieved {
-        ui.print_err(&format!("broker {id} is cordoned, and gets no new replicas"))?;
-    }
 
     let mut hidden = survey::hidden_on(admin, &(&relieved & &running)).await?;
     hidden.retain(|topic| covers(topic));
@@ -121,14 +131,13 @@ pub(crate) async fn run(
         ))?;
     }
 
-    let execution = if is_dry_run { Execution::None } else { execution };
     match execution {
-        Execution::InPhases => moving::reach(ui, session, admin, moves, &options).await?,
-        Execution::AtOnce => start(ui, admin, &moves).await?,
-        Execution::None if moves.is_empty() && !elections.is_empty() => {
-            return ui.print_err("nothing was changed; --execute holds the elections");
+        Execution::InPhases if !is_dry_run => moving::reach(ui, session, admin, moves, &options).await?,
+        Execution::AtOnce if !is_dry_run => start(ui, admin, &moves).await?,
+        _ if moves.is_empty() && !elections.is_empty() => {
+            ui.print_err("nothing was changed; --execute holds the elections")?;
         }
-        Execution::None => return preview(ui, admin, &moves).await,
+        _ => preview(ui, admin, &moves, execution).await?,
     }
 
     if hidden.is_empty() {
@@ -150,12 +159,16 @@ async fn start(ui: &mut Ui, admin: &Admin, moves: &[Move]) -> CliResult {
     ui.print_err(&format!("the moves have started; '{list}' shows their progress"))
 }
 
-async fn preview(ui: &mut Ui, admin: &Admin, moves: &[Move]) -> CliResult {
+/// A dry run of an `execution` fails where that would. A mere plan may be meant for later.
+async fn preview(ui: &mut Ui, admin: &Admin, moves: &[Move], execution: Execution) -> CliResult {
     if moves.is_empty() {
         return Ok(());
     }
 
     if let Err(obstacle) = mover::check(admin, moves).await {
+        if execution != Execution::None {
+            return Err(CliError::failed(obstacle.to_string()));
+        }
         ui.print_err(&format!("warning: {obstacle}"))?;
     }
 
@@ -165,25 +178,20 @@ async fn preview(ui: &mut Ui, admin: &Admin, moves: &[Move]) -> CliResult {
     Ok(())
 }
 
-fn save_snapshot(ui: &mut Ui, path: &str, snapshot: &Snapshot, cordoned: &BTreeSet<i32>) -> CliResult {
+fn save_snapshot(path: &str, snapshot: &Snapshot) -> CliResult {
     let text = serde_json::to_string(snapshot).map_err(std::io::Error::from)? + "\n";
-    write_atomically(Path::new(path), &text).with_context(|| path.to_owned())?;
 
-    if cordoned.is_empty() {
-        return Ok(());
-    }
-    let ids = joined(cordoned, ",");
-    ui.print_err(&format!(
-        "warning: a snapshot does not record cordons; plan from it with --exclude-brokers {ids}"
-    ))
+    Ok(write_atomically(Path::new(path), &text).with_context(|| path.to_owned())?)
 }
 
 /// Plans without a cluster, and prints the moves.
 pub(crate) fn propose(ui: &mut Ui, mut snapshot: Snapshot, request: &PlanMoves) -> CliResult {
-    match find_moves(ui, &mut snapshot, request, &Surroundings::default())? {
-        Some(outline) => announce(ui, &snapshot, &outline, &request.pace),
-        None => Ok(()),
-    }
+    let Some(outline) = find_moves(ui, &mut snapshot, request, &Surroundings::default())? else {
+        return Ok(());
+    };
+    harms::check_racks_in(&snapshot, &outline.moves, &ui.consent())?;
+
+    announce(ui, &snapshot, &outline, request)
 }
 
 /// Finds the moves that reach the goal. Returns `None` if there is no goal.
@@ -223,8 +231,12 @@ fn find_moves(
     Ok(Some(outline))
 }
 
-fn announce(ui: &mut Ui, snapshot: &Snapshot, outline: &Outline, pace: &Pace) -> CliResult {
-    ui.announce(|ui| print(ui, snapshot, outline, pace))?;
+fn announce(ui: &mut Ui, snapshot: &Snapshot, outline: &Outline, request: &PlanMoves) -> CliResult {
+    ui.announce(|ui| print(ui, snapshot, outline, &request.pace))?;
+
+    for id in &snapshot.cordons.brokers - &request.relieved_brokers() {
+        ui.print_err(&format!("broker {id} is cordoned, and gets no new replicas"))?;
+    }
 
     if !outline.elections.is_empty() {
         let partitions = count(outline.elections.len(), "partition");

@@ -252,6 +252,7 @@ async fn set_replication_factor(
 
     harms::check_lowered(&moves, &|topic| selection.names(topic), &ui.consent())?;
     harms::check_min_isr(admin, &moves, ui.consent()).await?;
+    harms::check_racks(admin, &moves, ui.consent()).await?;
 
     let planned = edits::planned(moves.iter().map(Move::edit));
     ui.announce(|ui| session.print_edits(ui, &planned))?;

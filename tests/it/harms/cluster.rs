@@ -1,7 +1,9 @@
 //! The harms of changes to topics, configs, ACLs and replicas.
 
 use super::Row;
-use crate::support::user::User;
+use crate::support::nodes::Nodes;
+use crate::support::user::{LIMIT, User};
+use crate::support::wait_until;
 
 const CONFIGS: &str = "kt configs describe t; kt configs describe --broker-defaults";
 const REPLICAS: &str = "kt topics describe t --jq 'map(.replicas | length)'";
@@ -61,6 +63,27 @@ pub const ROWS: &[Row] = &[
         has_dry_run: true,
         state: REPLICAS,
         healthy: "kt topics alter other --replication-factor 1",
+    },
+    Row {
+        id: "fewer-racks",
+        broker: "",
+        setup: r#"echo '{"brokers": [{"id": 1, "rack": "a"}, {"id": 2, "rack": "a"}, {"id": 3, "rack": "b"}],
+                  "partitions": [{"topic": "t", "partition": 0, "replicas": [1, 3], "size_bytes": 1}]}' > s.json
+                  touch plan.json"#,
+        harmful: "> plan.json kt reassign-partitions plan --snapshot s.json --drain 3 -o json",
+        has_dry_run: true,
+        state: "cat plan.json",
+        healthy: "kt reassign-partitions plan --snapshot s.json --drain 1",
+    },
+    Row {
+        id: "split-keys",
+        broker: "--topic keyed:1 --topic keyless:1 --topic empty:1",
+        setup: "echo v | kt produce keyed -k k; echo v | kt produce keyless
+                kt broker-ctl fail DescribeConfigs TOPIC_AUTHORIZATION_FAILED",
+        harmful: "kt topics alter keyed --partitions 2",
+        has_dry_run: true,
+        state: "kt get-offsets --topic keyed",
+        healthy: "kt topics alter keyless empty --partitions 2",
     },
     Row {
         id: "unfinished-moves",
@@ -192,4 +215,48 @@ fn a_request_for_too_many_default_partitions_is_split() {
         3,
         "one refused, then its halves: {created}"
     );
+}
+
+#[test]
+fn no_move_puts_a_partition_into_fewer_racks() {
+    let mut nodes = Nodes::in_racks(&["a", "a", "b"]);
+    let user = User::of(&nodes.bootstrap());
+    user.succeed("kt topics create t --replica-assignment 1:3");
+    user.write(
+        "plan.json",
+        r#"{"version": 1, "partitions": [{"topic": "t", "partition": 0, "replicas": [1, 2]}]}"#,
+    );
+
+    for line in [
+        "plan --drain 3 --execute --wait",
+        "move t:0 --replicas 1,2",
+        "execute --reassignment-json-file plan.json",
+    ] {
+        user.fail(&format!("kt reassign-partitions {line}"), "from the racks a,b to a,a");
+    }
+    assert_eq!(user.succeed("kt topics describe t --jq '.[].replicas'"), "[1,3]\n");
+
+    user.succeed("kt reassign-partitions plan --drain 1");
+    user.succeed("kt reassign-partitions plan --drain 3 --disable-rack-aware");
+
+    // The cluster still knows the rack of a broker that is down.
+    nodes.kill_node(3);
+    wait_until(LIMIT, "broker 3 is no longer listed", || {
+        user.run("kt brokers list --jq length").out() == "2\n"
+    });
+    user.fail("kt reassign-partitions plan --replace 3:2", "--accept fewer-racks");
+}
+
+#[test]
+fn a_snapshot_has_the_cordons() {
+    let (user, _broker) = User::with_broker("--nodes 3");
+    user.succeed("kt topics create t --replica-assignment 1,1,1,1");
+    user.succeed("kt configs set --broker 2 'cordoned.log.dirs=*'");
+    user.succeed("kt reassign-partitions plan --save-snapshot s.json");
+
+    let plan = "kt reassign-partitions plan --snapshot s.json";
+    let targets = user.succeed(&format!("{plan} --drain 1 -o jsonl --jq .new_replicas"));
+
+    assert_eq!(targets, "[3]\n".repeat(4));
+    user.fail(&format!("{plan} --replace 1:2"), "broker 2 is cordoned");
 }

@@ -27,6 +27,7 @@ fn cluster(racks: &str, partitions: &[(&str, &[i32], i64)]) -> Snapshot {
     };
     Snapshot {
         version: None,
+        cordons: Cordons::default(),
         brokers: (1..).zip(racks.chars()).map(broker).collect(),
         partitions: (0..).zip(partitions).map(partition).collect(),
     }
