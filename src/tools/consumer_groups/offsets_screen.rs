@@ -1,12 +1,14 @@
-//! The offsets of groups of any kind on a terminal: one row for each partition, in order, below its topic.
+//! The offsets of groups of any kind on a terminal: one row for each partition, in order, below its topic. The
+//! total lag of each group comes last.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet};
 
+use kt_frame::ui::count;
 use kt_frame::ui::table::{self, Sheet};
 use kt_frame::{CliResult, Ui};
 use serde_json::{Value, json};
 
-/// The longest name for a member.
+/// The longest name for a member that is made of its client id and a part of its member id.
 const MAX_NAME_CHARS: usize = 20;
 /// So much of the random part of its id tells a member from the others.
 const ID_CHARS: usize = 8;
@@ -29,21 +31,71 @@ pub(super) fn print(ui: &mut Ui, mut sheet: Sheet, is_verbose: bool) -> CliResul
     if !is_verbose {
         shorten_members(&mut sheet, ui.screen_width().unwrap_or(usize::MAX));
     }
-    sheet.print(ui)
+
+    let totals = total_lags(&sheet);
+    ui.paged(|ui| {
+        sheet.print(ui)?;
+        print_totals(ui, &totals)
+    })
+}
+
+#[derive(Default)]
+struct TotalLag {
+    /// `None` if no partition has a known lag.
+    records: Option<i64>,
+    /// The partitions without a commit, or without an end offset.
+    unknown_partitions: usize,
+}
+
+/// By group.
+fn total_lags(sheet: &Sheet) -> BTreeMap<String, TotalLag> {
+    let mut totals = BTreeMap::<_, TotalLag>::new();
+
+    for row in sheet.objects() {
+        let total = totals.entry(text(&row, "group").to_owned()).or_default();
+
+        match row["lag"].as_i64() {
+            // An offset beyond the end of one partition does not make up for the lag in another.
+            Some(lag) => *total.records.get_or_insert(0) += lag.max(0),
+            None => total.unknown_partitions += 1,
+        }
+    }
+    totals
+}
+
+fn print_totals(ui: &mut Ui, totals: &BTreeMap<String, TotalLag>) -> CliResult {
+    if totals.len() > 1 {
+        writeln!(ui.out())?;
+    }
+
+    for (group, total) in totals {
+        let unknown = count(total.unknown_partitions, "partition");
+        let lag = match total.records {
+            Some(records) if total.unknown_partitions == 0 => records.to_string(),
+            Some(records) => format!("{records}, without {unknown} whose lag is unknown"),
+            None => "unknown".to_owned(),
+        };
+
+        if totals.len() > 1 {
+            writeln!(ui.out(), "total lag of {group}: {lag}")?;
+        } else {
+            writeln!(ui.out(), "total lag: {lag}")?;
+        }
+    }
+    Ok(())
 }
 
 fn shorten_members(sheet: &mut Sheet, screen_width: usize) {
-    let mut ids_by_client = HashMap::<_, HashSet<_>>::new();
+    let mut ids_by_name = IdsByName::new();
     for member in sheet.objects().filter_map(|row| Member::of(&row)) {
-        let ids = ids_by_client.entry((member.group, member.client)).or_default();
-        ids.insert(member.random_id);
+        for name in [&member.client_id, &member.prefix] {
+            let ids = ids_by_name.entry((member.group.clone(), name.clone())).or_default();
+            ids.insert(member.random_id.clone());
+        }
     }
 
     sheet.add_column(table::text("member", ""), |row| {
-        json!(Member::of(row).map(|member| {
-            let ids = &ids_by_client[&(member.group.clone(), member.client.clone())];
-            member.short_name(ids.len() == 1)
-        }))
+        json!(Member::of(row).map(|member| member.short_name(&ids_by_name)))
     });
     sheet.add_column(table::text("member_host", "").headed("HOST"), |row| {
         json!(text(row, "host").trim_start_matches('/'))
@@ -64,10 +116,14 @@ fn text<'a>(row: &'a Value, field: &str) -> &'a str {
     row[field].as_str().unwrap_or_default()
 }
 
+/// For each group and name, the random ids of the members that could be called so.
+type IdsByName = HashMap<(String, String), HashSet<String>>;
+
 struct Member {
     group: String,
-    /// The client id, or the instance id of a static member of a classic group.
-    client: String,
+    client_id: String,
+    /// The instance id of a static member of a classic group. For other members, the client id.
+    prefix: String,
     random_id: String,
 }
 
@@ -78,25 +134,29 @@ impl Member {
 
         let split = id.len().checked_sub(UUID_CHARS).and_then(|at| id.split_at_checked(at));
         let classic = split.and_then(|(start, uuid)| Some((start.strip_suffix('-')?, uuid)));
-        let (client, random_id) = classic.unwrap_or((text(row, "client_id"), id));
+        let (prefix, random_id) = classic.unwrap_or((text(row, "client_id"), id));
 
         Some(Self {
             group: text(row, "group").to_owned(),
-            client: client.to_owned(),
+            client_id: text(row, "client_id").to_owned(),
+            prefix: prefix.to_owned(),
             random_id: random_id.to_owned(),
         })
     }
 
-    /// `is_only_one` says that no other member of the group has the same client id.
-    fn short_name(&self, is_only_one: bool) -> String {
-        let id: String = self.random_id.chars().take(ID_CHARS).collect();
-        let name = if is_only_one {
-            self.client.clone()
-        } else {
-            format!("{}-{id}", self.client)
-        };
+    /// The client id or the instance id if no other member has it, and otherwise a name with a part of the member id.
+    fn short_name(&self, ids_by_name: &IdsByName) -> String {
+        for name in [&self.client_id, &self.prefix] {
+            let ids = &ids_by_name[&(self.group.clone(), name.clone())];
+            if !name.is_empty() && ids.len() == 1 {
+                return name.clone();
+            }
+        }
 
-        if self.client.is_empty() || name.chars().count() > MAX_NAME_CHARS {
+        let id: String = self.random_id.chars().take(ID_CHARS).collect();
+        let name = format!("{}-{id}", self.prefix);
+
+        if self.prefix.is_empty() || name.chars().count() > MAX_NAME_CHARS {
             return id;
         }
         name
