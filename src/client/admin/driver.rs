@@ -285,7 +285,7 @@ impl<K: Clone + Eq + Hash + std::fmt::Display, V> Progress<K, V> {
 }
 
 /// The outcome for each key of a request that has failed as a whole (Kafka: `AdminApiDriver.onFailure`).
-fn failed_request_outcome<V>(error: &ApiError) -> Outcome<V> {
+pub(super) fn failed_request_outcome<V>(error: &ApiError) -> Outcome<V> {
     match error.code {
         // The node may be down, and another node may have taken over its keys.
         ErrorCode::NETWORK_EXCEPTION | ErrorCode::REQUEST_TIMED_OUT => Outcome::Relocate(error.clone()),

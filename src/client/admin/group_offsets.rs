@@ -18,7 +18,7 @@ use kt_formats::wire::messages::{
 };
 use kt_formats::wire::protocol::VersionRange;
 
-use super::driver::{CallNames, NodeOutcomes, Outcome};
+use super::driver::{CallNames, NodeOutcomes, Outcome, failed_request_outcome};
 use super::*;
 use kt_formats::TopicPartition;
 
@@ -44,6 +44,9 @@ pub type GroupOffsets = Vec<(TopicPartition, Option<OffsetAndMetadata>)>;
 
 /// A group, and the partitions whose offsets to list. `None` lists all partitions that have a committed offset.
 type GroupQuery = (String, Option<Vec<TopicPartition>>);
+
+/// A group, and the offsets to commit for it.
+type GroupCommit = (String, Vec<(TopicPartition, OffsetAndMetadata)>);
 
 impl Admin {
     /// Kafka: `listConsumerGroupOffsets`. Each group comes with the partitions to list, or with `None` for all
@@ -121,28 +124,62 @@ impl Admin {
         group: &str,
         offsets: &[(TopicPartition, OffsetAndMetadata)],
     ) -> Result<Items<TopicPartition, ()>, AdminError> {
+        let commits = [(group.to_owned(), offsets.to_vec())];
+
+        only_result(self.alter_offsets_of_groups(&commits).await)
+    }
+
+    /// Like [`Self::alter_group_offsets`] for each of these distinct groups. A commit is a request of its own, but the
+    /// groups share the lookup of their coordinators.
+    #[doc(hidden)]
+    #[boxed]
+    pub async fn alter_offsets_of_groups(&self, commits: &[GroupCommit]) -> Items<String, Items<TopicPartition, ()>> {
         let names = CallNames {
             lookup: "offsetCommit(api=FIND_COORDINATOR)",
             request: "offsetCommit(api=OFFSET_COMMIT)",
         };
-        let commit = |admin: Admin, spec: CallSpec| {
+        let by_group: IndexMap<_, _> = commits.iter().map(|(group, offsets)| (group, offsets)).collect();
+        let by_group = &by_group;
+        let groups: Vec<String> = commits.iter().map(|(group, _)| group.clone()).collect();
+
+        let send = |admin: Admin, spec: CallSpec, groups: Vec<String>| {
             async move {
-                // Newer versions identify topics only by id.
-                let spec = CallSpec {
-                    versions: VersionRange { min: 2, max: 9 },
-                    ..spec
-                };
-                let make = |version| commit_request(group, offsets, version);
-                let response = admin.router.call(spec, make, |_| Verdict::Done).await?;
-                Ok(commit_outcome(&response))
+                let requests = groups.iter().map(|group| admin.commit_at(spec, group, by_group[group]));
+                let outcomes = join_all(requests).await;
+
+                Ok(groups.iter().cloned().zip(outcomes).collect())
             }
             .boxed()
         };
 
-        let items = self.drive_group(names, group, commit).await?;
+        let mut results = self.drive_groups(names, &groups, send).await;
+        for ((_, result), (_, offsets)) in results.iter_mut().zip(commits) {
+            if let Ok(items) = result {
+                let mut by_partition = ResultsByKey::new(std::mem::take(items));
+                *items = offsets.iter().map(|(tp, _)| by_partition.take(tp)).collect();
+            }
+        }
+        results
+    }
 
-        let mut items = ResultsByKey::new(items);
-        Ok(offsets.iter().map(|(tp, _)| items.take(tp)).collect())
+    /// Sends one group's commit to its coordinator.
+    async fn commit_at(
+        &self,
+        spec: CallSpec,
+        group: &str,
+        offsets: &[(TopicPartition, OffsetAndMetadata)],
+    ) -> Outcome<Items<TopicPartition, ()>> {
+        // Newer versions identify topics only by id.
+        let spec = CallSpec {
+            versions: VersionRange { min: 2, max: 9 },
+            ..spec
+        };
+        let make = |version| commit_request(group, offsets, version);
+
+        match self.router.call(spec, make, |_| Verdict::Done).await {
+            Ok(response) => commit_outcome(&response),
+            Err(e) => failed_request_outcome(&e),
+        }
     }
 
     /// Kafka: `deleteConsumerGroupOffsets`.

@@ -20,7 +20,7 @@ use super::*;
 use kt_formats::TopicPartition;
 
 /// Kafka: `OffsetSpec`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum OffsetSpec {
     Latest,
     Earliest,

@@ -9,11 +9,14 @@
 use std::collections::{BTreeSet, HashMap};
 
 use kt_client::ApiError;
-use kt_client::admin::{Admin, GroupState, Items, OffsetAndMetadata};
+use kt_client::admin::{Admin, Items};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 
-use crate::groups::{Committed, Kind, committed, states};
+use super::requests::{
+    Commit, InactiveGroup, commit_all, ensure_no_members, fetch_for_each, read_committed, read_sources,
+};
+use crate::groups::{Committed, Kind};
 use crate::plan::{Change, Each, Edit, Resource, State, concurrently, predict_from_present, results};
 
 /// Sets the offsets at which a group resumes. The group must have no members.
@@ -102,62 +105,31 @@ fn failed_offsets(kind: Kind, group: &str, done: &Items<TopicPartition, ()>) -> 
     failed
 }
 
-/// The two ways in which a group can have no members.
-#[derive(Clone, Copy, Debug)]
-enum InactiveGroup {
-    Empty,
-    Missing,
-}
-
-/// Checks that a group has no members.
-///
-/// # Errors
-/// The group has members, or its state cannot be read.
-async fn ensure_no_members(admin: &Admin, kind: Kind, group: &str) -> Result<InactiveGroup, ApiError> {
-    let described = states(admin, kind, &[group.to_owned()]).await?.pop();
-
-    match described.and_then(|(_, state)| state) {
-        None | Some(GroupState::Dead) => Ok(InactiveGroup::Missing),
-        Some(GroupState::Empty) => Ok(InactiveGroup::Empty),
-        Some(_) => {
-            let text = format!("group '{group}' is active; stop its members first");
-            Err(ApiError::with_text(ErrorCode::NON_EMPTY_GROUP, text))
-        }
-    }
-}
-
 impl Change for SetOffsets {
     type Present = Committed;
     type Done = Items<TopicPartition, ()>;
 
     async fn read(admin: &Admin, changes: &[Self]) -> Each<Committed> {
-        concurrently(changes, |change| committed(admin, change.kind, &change.group)).await
+        read_committed(admin, changes, |change| (change.kind, &change.group)).await
     }
 
     async fn send(admin: &Admin, changes: &[Self]) -> Each<Self::Done> {
-        concurrently(changes, |change| async {
-            if change.kind == Kind::Share {
-                return admin.alter_share_group_offsets(&change.group, &change.offsets).await;
-            }
-            let offsets = change.offsets.iter();
-            let offsets: Vec<_> = offsets
-                .map(|(partition, offset)| (partition.clone(), OffsetAndMetadata::new(*offset)))
-                .collect();
-            admin.alter_group_offsets(&change.group, &offsets).await
-        })
-        .await
+        let mut commits = Vec::new();
+        for change in changes {
+            let source = Ok(Vec::new());
+            commits.push(Commit { change, source });
+        }
+
+        commit_all(admin, &commits).await
     }
 
     async fn dry_run(admin: &Admin, changes: &[Self], _: &[Result<Committed, ApiError>]) -> Each<Self::Done> {
-        concurrently(changes, |change| async {
-            ensure_no_members(admin, change.kind, &change.group).await?;
-            Ok(change
-                .offsets
-                .iter()
-                .map(|(partition, _)| (partition.clone(), Ok(())))
-                .collect())
+        let states = ensure_no_members(admin, changes, |change| (change.kind, &change.group)).await;
+
+        predict_from_present(changes, &states, |change, _| {
+            let offsets = change.offsets.iter();
+            Ok(offsets.map(|(partition, _)| (partition.clone(), Ok(()))).collect())
         })
-        .await
     }
 
     fn edits(&self, present: Option<&Committed>) -> Vec<Edit> {
@@ -185,34 +157,6 @@ impl SetOffsetsKeepingMetadata {
     fn without_metadata(changes: &[Self]) -> Vec<SetOffsets> {
         changes.iter().map(|keeping| keeping.change.clone()).collect()
     }
-
-    async fn commit(&self, admin: &Admin) -> Result<Items<TopicPartition, ()>, ApiError> {
-        let SetOffsets { kind, group, offsets } = &self.change;
-        if *kind == Kind::Share {
-            return admin.alter_share_group_offsets(group, offsets).await;
-        }
-
-        let (_, listed) = admin
-            .list_group_offsets(&[(self.source.clone(), None)], false)
-            .await
-            .remove(0);
-        let mut source_offsets: HashMap<_, _> = match listed {
-            Err(e) if e.code == ErrorCode::GROUP_ID_NOT_FOUND => HashMap::new(),
-            listed => listed?.into_iter().collect(),
-        };
-
-        let mut commits = Vec::new();
-        for (partition, offset) in offsets {
-            let mut commit = OffsetAndMetadata::new(*offset);
-            if let Some(Some(old)) = source_offsets.remove(partition)
-                && old.offset == *offset
-            {
-                commit.metadata = old.metadata;
-            }
-            commits.push((partition.clone(), commit));
-        }
-        admin.alter_group_offsets(group, &commits).await
-    }
 }
 
 impl Change for SetOffsetsKeepingMetadata {
@@ -224,7 +168,18 @@ impl Change for SetOffsetsKeepingMetadata {
     }
 
     async fn send(admin: &Admin, changes: &[Self]) -> Each<Self::Done> {
-        concurrently(changes, |change| change.commit(admin)).await
+        let sources = fetch_for_each(
+            changes,
+            |keeping| (keeping.change.kind, &keeping.source),
+            |kind, groups| read_sources(admin, kind, groups),
+        )
+        .await;
+
+        let mut commits = Vec::new();
+        for (Self { change, .. }, source) in changes.iter().zip(sources) {
+            commits.push(Commit { change, source });
+        }
+        commit_all(admin, &commits).await
     }
 
     async fn dry_run(admin: &Admin, changes: &[Self], present: &[Result<Committed, ApiError>]) -> Each<Self::Done> {
@@ -245,7 +200,7 @@ impl Change for DeleteOffsets {
     type Done = Items<TopicPartition, ()>;
 
     async fn read(admin: &Admin, changes: &[Self]) -> Each<Committed> {
-        concurrently(changes, |change| committed(admin, Kind::Consumer, &change.group)).await
+        read_committed(admin, changes, |change| (Kind::Consumer, &change.group)).await
     }
 
     async fn send(admin: &Admin, changes: &[Self]) -> Each<Self::Done> {
@@ -293,7 +248,7 @@ impl Change for DeleteShareOffsets {
     type Done = Items<String, ()>;
 
     async fn read(admin: &Admin, changes: &[Self]) -> Each<Committed> {
-        concurrently(changes, |change| committed(admin, Kind::Share, &change.group)).await
+        read_committed(admin, changes, |change| (Kind::Share, &change.group)).await
     }
 
     async fn send(admin: &Admin, changes: &[Self]) -> Each<Self::Done> {
@@ -304,11 +259,11 @@ impl Change for DeleteShareOffsets {
     }
 
     async fn dry_run(admin: &Admin, changes: &[Self], _: &[Result<Committed, ApiError>]) -> Each<Self::Done> {
-        concurrently(changes, |change| async {
-            ensure_no_members(admin, Kind::Share, &change.group).await?;
+        let states = ensure_no_members(admin, changes, |change| (Kind::Share, &change.group)).await;
+
+        predict_from_present(changes, &states, |change, _| {
             Ok(change.topics.iter().map(|topic| (topic.clone(), Ok(()))).collect())
         })
-        .await
     }
 
     fn edits(&self, present: Option<&Committed>) -> Vec<Edit> {
@@ -323,7 +278,7 @@ impl Change for DeleteGroup {
     type Done = ();
 
     async fn read(admin: &Admin, changes: &[Self]) -> Each<Committed> {
-        concurrently(changes, |change| committed(admin, change.kind, &change.group)).await
+        read_committed(admin, changes, |change| (change.kind, &change.group)).await
     }
 
     async fn send(admin: &Admin, changes: &[Self]) -> Each<()> {
@@ -339,13 +294,12 @@ impl Change for DeleteGroup {
     }
 
     async fn dry_run(admin: &Admin, changes: &[Self], _: &[Result<Committed, ApiError>]) -> Each<()> {
-        concurrently(changes, |change| async {
-            match ensure_no_members(admin, change.kind, &change.group).await? {
-                InactiveGroup::Empty => Ok(()),
-                InactiveGroup::Missing => Err(ErrorCode::GROUP_ID_NOT_FOUND.into()),
-            }
+        let states = ensure_no_members(admin, changes, |change| (change.kind, &change.group)).await;
+
+        predict_from_present(changes, &states, |_, state| match state {
+            InactiveGroup::Empty => Ok(()),
+            InactiveGroup::Missing => Err(ErrorCode::GROUP_ID_NOT_FOUND.into()),
         })
-        .await
     }
 
     /// Reinterprets the response of a request that was retried because its first response was lost.

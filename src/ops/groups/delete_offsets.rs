@@ -149,7 +149,9 @@ impl DeleteOffsets {
         }
 
         let named = partitions::expand(admin, arguments).await?;
-        partitions::check_existence(admin, &named).await.map(drop)
+        partitions::check_existence(&super::Lookups::new(admin), &named)
+            .await
+            .map(drop)
     }
 
     /// Whether the group is known to have none of these offsets. Brokers confirm such a deletion like any other.

@@ -6,10 +6,12 @@ mod delete;
 mod delete_offsets;
 pub mod internal_topics;
 pub mod kinds;
+mod lookups;
 mod narrowing;
 mod overwriting;
 pub mod partitions;
 pub mod readers;
+mod requests;
 pub mod reset;
 mod selection;
 mod wait;
@@ -25,6 +27,7 @@ use crate::operations::Command;
 
 pub use self::delete::{DeleteGroups, DeletedGroup, GroupDeletion};
 pub use self::delete_offsets::{DeleteOffsets, DeletedOffsets, NamedPartitions, OffsetDeletion};
+use self::lookups::Lookups;
 pub use self::narrowing::{Narrowing, Readers, Unselected};
 pub(super) use self::overwriting::describe_standalone;
 pub use self::partitions::{TopicArgumentError, Topics};
@@ -130,21 +133,38 @@ fn states_of<D>(described: Items<String, D>, state: fn(D) -> GroupState) -> Item
 /// They cannot be fetched.
 #[boxed]
 pub async fn committed(admin: &Admin, kind: Kind, group: &str) -> Result<Committed, AdminError> {
-    let mut offsets_by_partition = Committed::new();
+    let (_, offsets) = committed_of_each(admin, kind, &[group.to_owned()]).await.remove(0);
+
+    offsets
+}
+
+/// Like [`committed`] for each of these distinct groups, in their order. Groups with the same coordinator share a request.
+#[boxed]
+pub(crate) async fn committed_of_each(admin: &Admin, kind: Kind, groups: &[String]) -> Items<String, Committed> {
     if kind == Kind::Share {
-        for (_, offsets) in admin.list_share_group_offsets(&[group.to_owned()]).await {
-            offsets_by_partition.extend(
-                offsets?
-                    .into_iter()
-                    .filter_map(|(tp, found)| Some((tp, found?.start_offset))),
-            );
-        }
-    } else {
-        for (_, offsets) in admin.list_group_offsets(&[(group.to_owned(), None)], false).await {
-            offsets_by_partition.extend(offsets?.into_iter().filter_map(|(tp, found)| Some((tp, found?.offset))));
-        }
+        return offsets_of(admin.list_share_group_offsets(groups).await, |found| found.start_offset);
     }
-    Ok(offsets_by_partition)
+
+    let queries: Vec<_> = groups.iter().map(|group| (group.clone(), None)).collect();
+    offsets_of(admin.list_group_offsets(&queries, false).await, |found| found.offset)
+}
+
+fn offsets_of<O>(
+    listed: Items<String, Vec<(TopicPartition, Option<O>)>>,
+    offset: fn(O) -> i64,
+) -> Items<String, Committed> {
+    let mut by_group = Vec::new();
+
+    for (group, partitions) in listed {
+        let committed = partitions.map(|partitions| {
+            let partitions = partitions.into_iter();
+            partitions
+                .filter_map(|(partition, found)| Some((partition, offset(found?))))
+                .collect()
+        });
+        by_group.push((group, committed));
+    }
+    by_group
 }
 
 /// `kt consumer-groups` has Kafka's verbs, and `kt groups` takes groups of any kind.

@@ -8,6 +8,7 @@ use kt_formats::wire::ErrorCode;
 use kt_formats::{TopicPartition, boxed};
 use kt_java::hash::hash_map_order;
 
+use super::Lookups;
 use crate::operations::{Command, Error};
 
 /// The topics whose offsets change.
@@ -127,17 +128,21 @@ pub async fn expand(admin: &Admin, arguments: &[String]) -> Result<Vec<TopicPart
 /// Kafka's `checkAllTopicPartitionsValid`: fails if a partition does not exist or has no leader.
 #[boxed]
 pub async fn check(admin: &Admin, partitions: &[TopicPartition]) -> Result<(), Error> {
-    let has_leader = check_existence(admin, partitions).await?;
+    check_with(&Lookups::new(admin), partitions).await
+}
+
+pub(super) async fn check_with(lookups: &Lookups<'_>, partitions: &[TopicPartition]) -> Result<(), Error> {
+    let has_leader = check_existence(lookups, partitions).await?;
 
     check_leaders(partitions, &has_leader)
 }
 
 /// Like [`check`], but returns and checks all partitions of these partitions' topics.
 pub(super) async fn of_whole_topics(
-    admin: &Admin,
+    lookups: &Lookups<'_>,
     partitions: &[TopicPartition],
 ) -> Result<Vec<TopicPartition>, Error> {
-    let has_leader = check_existence(admin, partitions).await?;
+    let has_leader = check_existence(lookups, partitions).await?;
 
     let mut all: Vec<_> = has_leader.keys().cloned().collect();
     all.sort();
@@ -153,7 +158,7 @@ fn check_leaders(partitions: &[TopicPartition], has_leader: &HashMap<TopicPartit
 
 /// Fails if a partition does not exist. Returns whether each partition of these topics has a leader.
 pub(super) async fn check_existence(
-    admin: &Admin,
+    lookups: &Lookups<'_>,
     partitions: &[TopicPartition],
 ) -> Result<HashMap<TopicPartition, bool>, Error> {
     let mut topics: Vec<String> = partitions.iter().map(|tp| tp.topic.to_string()).collect();
@@ -161,8 +166,7 @@ pub(super) async fn check_existence(
     topics.dedup();
 
     let mut has_leader = HashMap::new();
-    for (_, described) in admin.describe_topics(&topics, false).await {
-        let topic = described.map_err(Error::Lookup)?;
+    for topic in lookups.topics(&topics).await.map_err(Error::Lookup)? {
         has_leader.extend(partitions_of(&topic).zip(topic.partitions.iter().map(|info| info.leader.is_some())));
     }
 

@@ -2,6 +2,7 @@
 
 use std::collections::HashSet;
 
+use futures_util::future::join_all;
 use kt_client::ApiError;
 use kt_client::admin::{Admin, GroupDescription, GroupState, Items, StreamsGroupDescription};
 use kt_formats::TopicPartition;
@@ -10,7 +11,7 @@ use kt_java::hash::hash_map_order;
 
 use super::scenario::{Resolved, Scope};
 use super::{GroupReset, InternalTopics, NoCommit, Refusal, ResetOffsets, Scenario, Status};
-use crate::groups::{self, Committed, Groups, Kind, Topics, internal_topics, partitions};
+use crate::groups::{self, Committed, Groups, Kind, Lookups, Topics, internal_topics, partitions};
 use crate::operations::{Error, Warning};
 
 /// Whether the reset of a missing group creates it.
@@ -106,22 +107,46 @@ pub(super) struct Planner<'a> {
 }
 
 impl Planner<'_> {
-    /// Kafka's `resetOffsetsForInactiveGroup` without the commit.
-    pub async fn plan(&self, group: &str, described: &Described) -> Result<(GroupReset, Vec<Warning>), Error> {
+    /// Plans these groups concurrently. They share their requests.
+    pub async fn plan_all(&self, all: &[(String, Described)]) -> Result<Vec<(GroupReset, Vec<Warning>)>, Error> {
+        let kind = self.request.kind;
+        let names: Vec<_> = all.iter().map(|(group, _)| group.clone()).collect();
+        let mut resets: Vec<_> = names.iter().map(|group| GroupReset::of(group)).collect();
+
+        if self.needs_old_offsets() {
+            let committed = groups::committed_of_each(self.admin, kind, &names).await;
+
+            for (reset, (_, offsets)) in resets.iter_mut().zip(committed) {
+                reset.old = offsets.map_err(|cause| Error::Listing { kind, cause })?;
+            }
+        }
+
+        let lookups = Lookups::new(self.admin);
+        let mut planning = Vec::new();
+        for (reset, (_, described)) in resets.into_iter().zip(all) {
+            planning.push(self.plan(&lookups, reset, described));
+        }
+        join_all(planning).await.into_iter().collect()
+    }
+
+    /// Kafka's `resetOffsetsForInactiveGroup` without the commit. `reset` has the old offsets if they are needed.
+    async fn plan(
+        &self,
+        lookups: &Lookups<'_>,
+        mut reset: GroupReset,
+        described: &Described,
+    ) -> Result<(GroupReset, Vec<Warning>), Error> {
         let request = self.request;
-        let mut reset = GroupReset::of(group);
+        let group = &reset.group.clone();
         let mut warnings = Vec::new();
 
         if described.is_active() && !request.executes {
             warnings.push(Warning::ActiveGroup(group.to_owned()));
         }
-        if self.needs_old_offsets() {
-            let kind = request.kind;
-            let committed = groups::committed(self.admin, kind, group).await;
-            reset.old = committed.map_err(|cause| Error::Listing { kind, cause })?;
-        }
 
-        let partitions = self.partitions(group, described, &reset.old, &mut warnings).await?;
+        let partitions = self
+            .partitions(lookups, group, described, &reset.old, &mut warnings)
+            .await?;
         let scope = Scope {
             group,
             partitions: &partitions,
@@ -130,11 +155,7 @@ impl Planner<'_> {
         let lacks_inputs =
             request.kind == Kind::Streams && partitions.is_empty() && !request.scenario.names_partitions();
 
-        match self
-            .scenario
-            .offsets(self.admin, request, &scope, &mut warnings)
-            .await?
-        {
+        match self.scenario.offsets(lookups, request, &scope, &mut warnings).await? {
             None => reset.status = Status::Refused(Refusal::NotInFile(group.to_owned())),
             Some(_) if lacks_inputs => reset.status = Status::Refused(Refusal::NoInputs(group.to_owned())),
             Some(offsets) => reset.offsets = offsets,
@@ -170,6 +191,7 @@ impl Planner<'_> {
     /// The partitions to reset, unless the scenario names its own.
     async fn partitions(
         &self,
+        lookups: &Lookups<'_>,
         group: &str,
         described: &Described,
         committed: &Committed,
@@ -204,7 +226,7 @@ impl Planner<'_> {
 
         let mut read = hash_map_order(read, |partition| partition);
         if request.covers_whole_topics() {
-            read = partitions::of_whole_topics(self.admin, &read).await?;
+            read = partitions::of_whole_topics(lookups, &read).await?;
 
             let mut partitions = read.clone();
             partitions.retain(|partition| !committed.contains_key(partition));
@@ -217,9 +239,9 @@ impl Planner<'_> {
             read.retain(|partition| committed.contains_key(partition));
 
             // Committed offsets can be read without the leaders of their partitions.
-            partitions::check_existence(self.admin, &read).await?;
+            partitions::check_existence(lookups, &read).await?;
         } else {
-            partitions::check(self.admin, &read).await?;
+            partitions::check_with(lookups, &read).await?;
         }
         Ok(read)
     }

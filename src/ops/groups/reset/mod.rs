@@ -13,7 +13,6 @@ mod scenario;
 
 use std::collections::{BTreeSet, HashSet, VecDeque};
 
-use futures_util::future::join_all;
 use kt_client::admin::{Admin, Items};
 use kt_formats::{TopicPartition, boxed};
 use tokio::time::Instant;
@@ -185,12 +184,7 @@ impl<'a> Reset<'a> {
                 total: open.len(),
             });
 
-            let planning: Vec<_> = chunk
-                .iter()
-                .map(|(group, described)| planner.plan(group, described))
-                .collect();
-            for planned in join_all(planning).await {
-                let (reset, of_group) = planned?;
+            for (reset, of_group) in planner.plan_all(chunk).await? {
                 warnings.extend(of_group);
                 resets.push(reset);
             }

@@ -2,11 +2,11 @@
 //! [`crate::groups::changes::SetOffsets`] commits the result.
 
 use kt_client::ApiError;
-use kt_client::admin::{Admin, IsolationLevel, OffsetSpec};
+use kt_client::admin::{Admin, OffsetSpec};
 use kt_formats::TopicPartition;
 use kt_formats::boxed;
 
-use crate::groups::Committed;
+use crate::groups::{Committed, Lookups};
 
 /// Where partitions are reset to.
 #[derive(Clone, Copy, Debug)]
@@ -62,11 +62,19 @@ pub async fn new_offsets(
     partitions: &[TopicPartition],
     to: To<'_>,
 ) -> Result<Vec<NewOffset>, ResetError> {
+    new_offsets_with(&Lookups::new(admin), partitions, to).await
+}
+
+pub(super) async fn new_offsets_with(
+    lookups: &Lookups<'_>,
+    partitions: &[TopicPartition],
+    to: To<'_>,
+) -> Result<Vec<NewOffset>, ResetError> {
     Ok(match to {
-        To::Earliest => look_up(admin, partitions, OffsetSpec::Earliest).await?,
-        To::Latest => look_up(admin, partitions, OffsetSpec::Latest).await?,
-        To::Offset(offset) => in_range(admin, partitions.iter().map(|tp| (tp.clone(), offset)).collect()).await?,
-        To::Time(ms) => at_time(admin, partitions, ms).await?,
+        To::Earliest => look_up(lookups, partitions, OffsetSpec::Earliest).await?,
+        To::Latest => look_up(lookups, partitions, OffsetSpec::Latest).await?,
+        To::Offset(offset) => in_range(lookups, partitions.iter().map(|tp| (tp.clone(), offset)).collect()).await?,
+        To::Time(ms) => at_time(lookups, partitions, ms).await?,
         To::Current(committed) => {
             let mut offsets = Vec::new();
             let mut without_commit = Vec::new();
@@ -77,7 +85,7 @@ pub async fn new_offsets(
                 }
             }
 
-            offsets.extend(look_up(admin, &without_commit, OffsetSpec::Latest).await?);
+            offsets.extend(look_up(lookups, &without_commit, OffsetSpec::Latest).await?);
             offsets
         }
         To::Shifted(committed, by) => {
@@ -85,20 +93,24 @@ pub async fn new_offsets(
                 Some(offset) => Ok((tp.clone(), offset.wrapping_add(by))),
                 None => Err(ResetError::NothingCommitted(tp.clone())),
             });
-            in_range(admin, shifted.collect::<Result<_, _>>()?).await?
+            in_range(lookups, shifted.collect::<Result<_, _>>()?).await?
         }
     })
 }
 
 /// Finds the first record at or after a time in each partition. A partition without one is reset to its end.
-async fn at_time(admin: &Admin, partitions: &[TopicPartition], time_ms: i64) -> Result<Vec<NewOffset>, ApiError> {
-    let found = look_up(admin, partitions, OffsetSpec::Timestamp(time_ms)).await?;
+async fn at_time(
+    lookups: &Lookups<'_>,
+    partitions: &[TopicPartition],
+    time_ms: i64,
+) -> Result<Vec<NewOffset>, ApiError> {
+    let found = look_up(lookups, partitions, OffsetSpec::Timestamp(time_ms)).await?;
 
     // A broker responds with the offset -1 if the partition has no record that late.
     let (mut offsets, missed): (Vec<_>, Vec<_>) = found.into_iter().partition(|new| new.offset != -1);
 
     let missed: Vec<TopicPartition> = missed.into_iter().map(|new| new.partition).collect();
-    for end in look_up(admin, &missed, OffsetSpec::Latest).await? {
+    for end in look_up(lookups, &missed, OffsetSpec::Latest).await? {
         offsets.push(NewOffset {
             instead_of: Some(Missed::Time),
             ..end
@@ -112,10 +124,13 @@ async fn at_time(admin: &Admin, partitions: &[TopicPartition], time_ms: i64) -> 
 /// # Errors
 /// A range cannot be looked up.
 #[boxed]
-pub async fn in_range(admin: &Admin, requested: Vec<(TopicPartition, i64)>) -> Result<Vec<NewOffset>, ApiError> {
+pub(super) async fn in_range(
+    lookups: &Lookups<'_>,
+    requested: Vec<(TopicPartition, i64)>,
+) -> Result<Vec<NewOffset>, ApiError> {
     let partitions: Vec<TopicPartition> = requested.iter().map(|(tp, _)| tp.clone()).collect();
-    let starts = look_up(admin, &partitions, OffsetSpec::Earliest).await?;
-    let ends = look_up(admin, &partitions, OffsetSpec::Latest).await?;
+    let starts = look_up(lookups, &partitions, OffsetSpec::Earliest).await?;
+    let ends = look_up(lookups, &partitions, OffsetSpec::Latest).await?;
 
     let with_bounds = requested.into_iter().zip(starts).zip(ends);
     let moved = with_bounds.map(|(((partition, requested), start), end)| {
@@ -142,11 +157,15 @@ fn exactly(offset: i64, partition: TopicPartition) -> NewOffset {
 }
 
 /// Looks up an offset of each partition, in the given order.
-async fn look_up(admin: &Admin, partitions: &[TopicPartition], spec: OffsetSpec) -> Result<Vec<NewOffset>, ApiError> {
-    let lookups: Vec<_> = partitions.iter().map(|tp| (tp.clone(), spec)).collect();
-    let items = admin.list_offsets(&lookups, IsolationLevel::ReadUncommitted).await;
-    items
-        .into_iter()
-        .map(|(tp, found)| Ok(exactly(found?.offset, tp)))
-        .collect()
+async fn look_up(
+    lookups: &Lookups<'_>,
+    partitions: &[TopicPartition],
+    spec: OffsetSpec,
+) -> Result<Vec<NewOffset>, ApiError> {
+    let offsets = lookups.offsets(partitions, spec).await?;
+    let paired = offsets.into_iter().zip(partitions);
+
+    Ok(paired
+        .map(|(offset, partition)| exactly(offset, partition.clone()))
+        .collect())
 }

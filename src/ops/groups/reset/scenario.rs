@@ -8,9 +8,9 @@ use kt_formats::wire::ErrorCode;
 use kt_formats::{TopicPartition, boxed};
 use kt_java::hash::hash_map_order;
 
-use super::offsets::{Missed, NewOffset, ResetError, To, in_range, new_offsets};
+use super::offsets::{Missed, NewOffset, ResetError, To, in_range, new_offsets_with};
 use super::{ResetOffsets, Scenario};
-use crate::groups::{self, Committed, Groups, Topics, kinds};
+use crate::groups::{self, Committed, Groups, Lookups, Topics, kinds};
 use crate::operations::{Error, Front, Progress, Warning};
 use crate::time::parse_time;
 
@@ -61,9 +61,9 @@ impl Resolved {
 
     /// The new offsets in the order of Java's `HashMap`. `None` if the scenario's file does not contain the group.
     #[boxed]
-    pub async fn offsets(
+    pub(super) async fn offsets(
         &self,
-        admin: &Admin,
+        lookups: &Lookups<'_>,
         request: &ResetOffsets,
         scope: &Scope<'_>,
         warnings: &mut Vec<Warning>,
@@ -73,15 +73,20 @@ impl Resolved {
                 let Some(requested) = offsets.get(scope.group) else {
                     return Ok(None);
                 };
-                in_range(admin, requested.clone()).await.map_err(Error::Lookup)?
+                in_range(lookups, requested.clone()).await.map_err(Error::Lookup)?
             }
-            _ => self.look_up(admin, request, scope).await?,
+            _ => self.look_up(lookups, request, scope).await?,
         };
 
         Ok(Some(with_warnings(found, warnings)))
     }
 
-    async fn look_up(&self, admin: &Admin, request: &ResetOffsets, scope: &Scope<'_>) -> Result<Vec<NewOffset>, Error> {
+    async fn look_up(
+        &self,
+        lookups: &Lookups<'_>,
+        request: &ResetOffsets,
+        scope: &Scope<'_>,
+    ) -> Result<Vec<NewOffset>, Error> {
         check_distinct(scope.partitions, &request.scenario)?;
 
         let positions;
@@ -97,20 +102,20 @@ impl Resolved {
             }
             Scenario::ShiftBy(by) => To::Shifted(scope.committed, *by),
             Scenario::ShiftPositionsBy { by, starts_at_earliest } => {
-                positions = consumer_positions(admin, scope, *starts_at_earliest).await?;
+                positions = consumer_positions(lookups, scope, *starts_at_earliest).await?;
                 To::Shifted(&positions, *by)
             }
             Scenario::Timestamp(_) | Scenario::DateTime(_) | Scenario::Age(_) => To::Time(self.time_ms),
-            Scenario::Group(source) => return self.copy(admin, source, &request.topics, scope).await,
+            Scenario::Group(source) => return self.copy(lookups, source, &request.topics, scope).await,
             Scenario::File { .. } | Scenario::Unusable => return Err(Error::UnusableScenario),
         };
 
-        Ok(new_offsets(admin, scope.partitions, to).await?)
+        Ok(new_offsets_with(lookups, scope.partitions, to).await?)
     }
 
     async fn copy(
         &self,
-        admin: &Admin,
+        lookups: &Lookups<'_>,
         source: &str,
         topics: &Topics,
         scope: &Scope<'_>,
@@ -129,7 +134,7 @@ impl Resolved {
             });
         }
 
-        in_range(admin, offsets.into_iter().collect())
+        in_range(lookups, offsets.into_iter().collect())
             .await
             .map_err(Error::Lookup)
     }
@@ -156,14 +161,18 @@ async fn offsets_of_source(admin: &Admin, source: &str) -> Result<Committed, Err
 }
 
 /// The committed offsets, and the start or the end of the partitions that have none.
-async fn consumer_positions(admin: &Admin, scope: &Scope<'_>, starts_at_earliest: bool) -> Result<Committed, Error> {
+async fn consumer_positions(
+    lookups: &Lookups<'_>,
+    scope: &Scope<'_>,
+    starts_at_earliest: bool,
+) -> Result<Committed, Error> {
     let mut positions = scope.committed.clone();
 
     let mut without_commit = scope.partitions.to_vec();
     without_commit.retain(|partition| !positions.contains_key(partition));
 
     let to = if starts_at_earliest { To::Earliest } else { To::Latest };
-    for found in new_offsets(admin, &without_commit, to).await? {
+    for found in new_offsets_with(lookups, &without_commit, to).await? {
         positions.insert(found.partition, found.offset);
     }
     Ok(positions)
