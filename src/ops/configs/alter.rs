@@ -4,7 +4,8 @@ use std::collections::HashMap;
 use std::time::Duration;
 
 use kt_client::admin::{
-    Admin, AlterConfigOp, ConfigEntry, ConfigResource, ConfigSource, DescribeClusterOptions, OpType, ResourceType,
+    Admin, AlterConfigOp, ConfigEntry, ConfigResource, ConfigSource, DescribeClusterOptions, DescribeConfigsOptions,
+    OpType, ResourceType,
 };
 use kt_formats::boxed;
 use kt_java::config_def::ConfigType;
@@ -12,8 +13,8 @@ use kt_java::config_keys;
 use tokio::time::Instant;
 
 use super::changes::{AlterConfigs, Setting, own_source, with_items, without_items};
-use super::harms;
 use super::validation::describe_any_broker;
+use super::{TOPICS_AT_ONCE, harms};
 use crate::operations::{Error, Front, Progress, Warning};
 use crate::plan::Change;
 use crate::reassign::cordons::{self, Cordons};
@@ -39,7 +40,8 @@ pub struct ListChange {
 
 #[derive(Clone, Debug)]
 pub struct ChangeConfigs {
-    pub resource: ConfigResource,
+    /// Each gets the same changes.
+    pub resources: Vec<ConfigResource>,
     pub changes: ConfigChanges,
     pub lists: Vec<ListChange>,
     /// Reads the old values, and looks for harms. Kafka's script sends the change right away.
@@ -87,51 +89,78 @@ impl ConfigChanges {
 }
 
 impl ChangeConfigs {
+    /// Returns a plan or an error for each resource, in their order. The resources share their requests.
     #[boxed]
-    pub async fn plan(&self, admin: &Admin, front: &mut dyn Front) -> Result<ConfigPlan, Error> {
-        if let Some(limit) = self.broker_wait {
-            wait_for_broker(admin, &self.resource, limit, front).await?;
-        }
+    pub async fn plan(&self, admin: &Admin, front: &mut dyn Front) -> Vec<Result<ConfigPlan, Error>> {
+        let mut all = Vec::new();
 
-        let mut plan = ConfigPlan {
-            change: self.changes.of(self.resource.clone()),
-            effect: self.changes.clone(),
-            old: HashMap::new(),
-        };
-        if !self.lists.is_empty() {
-            self.plan_lists(admin, &mut plan).await?;
-        }
-        if !self.checks_first {
-            return Ok(plan);
-        }
-
-        for harm in harms::of_values(&self.resource, &plan.effect) {
-            front.consent().permit(harm)?;
-        }
-
-        let touched = plan.effect.of(self.resource.clone());
-        let present = AlterConfigs::read(&admin.with_timeout(OLD_VALUES_LIMIT), &[touched]).await;
-        for found in present.into_iter().flatten().flatten() {
-            plan.old.insert(found.name, found.setting);
-        }
-
-        if self.resource.resource_type == ResourceType::Broker {
-            for harm in harms::of_broker_keys(admin, &plan).await {
-                front.consent().permit(harm)?;
+        for resources in self.resources.chunks(TOPICS_AT_ONCE) {
+            let mut plans = Vec::new();
+            for resource in resources {
+                plans.push(self.begin_plan(admin, resource, front).await);
             }
-            warn_of_cordon(admin, &plan, front).await;
+
+            if !self.lists.is_empty() {
+                self.add_lists(admin, &mut plans).await;
+            }
+            if self.checks_first {
+                check_and_read_old_values(admin, &mut plans, front).await;
+            }
+            all.extend(plans);
         }
-        Ok(plan)
+        all
     }
 
-    async fn plan_lists(&self, admin: &Admin, plan: &mut ConfigPlan) -> Result<(), Error> {
-        let ConfigResource { resource_type, name } = &self.resource;
-        let mut entries = crate::configs::configs(admin, *resource_type, std::slice::from_ref(name))
-            .await
-            .remove(0)?;
+    async fn begin_plan(
+        &self,
+        admin: &Admin,
+        resource: &ConfigResource,
+        front: &mut dyn Front,
+    ) -> Result<ConfigPlan, Error> {
+        if let Some(limit) = self.broker_wait {
+            wait_for_broker(admin, resource, limit, front).await?;
+        }
+
+        Ok(ConfigPlan {
+            change: self.changes.of(resource.clone()),
+            effect: self.changes.clone(),
+            old: HashMap::new(),
+        })
+    }
+
+    async fn add_lists(&self, admin: &Admin, plans: &mut [Result<ConfigPlan, Error>]) {
+        let resources: Vec<_> = plans
+            .iter()
+            .flatten()
+            .map(|plan| plan.change.resource.clone())
+            .collect();
+        let described = admin
+            .describe_configs(&resources, DescribeConfigsOptions::default())
+            .await;
+
+        for (planned, (_, entries)) in plans.iter_mut().filter(|planned| planned.is_ok()).zip(described) {
+            let Ok(plan) = planned else { continue };
+
+            let added = match entries {
+                Ok(entries) => self.plan_lists(admin, plan, entries).await,
+                Err(e) => Err(e.into()),
+            };
+            if let Err(e) = added {
+                *planned = Err(e);
+            }
+        }
+    }
+
+    async fn plan_lists(
+        &self,
+        admin: &Admin,
+        plan: &mut ConfigPlan,
+        mut entries: Vec<ConfigEntry>,
+    ) -> Result<(), Error> {
+        let resource = plan.change.resource.clone();
 
         // The cluster-wide defaults describe only the keys that are set.
-        if *resource_type == ResourceType::Broker && name.is_empty() {
+        if resource.resource_type == ResourceType::Broker && resource.name.is_empty() {
             entries.extend(describe_any_broker(admin).await.unwrap_or_default());
         }
 
@@ -147,11 +176,50 @@ impl ChangeConfigs {
             let old = entry.value.as_deref().unwrap_or_default();
             let new = without_items(&with_items(old, &list.appended), &list.subtracted);
 
-            plan.change.ops.push(list.operation(&self.resource, entry, &new));
+            plan.change.ops.push(list.operation(&resource, entry, &new));
             plan.effect.added.push((list.key.clone(), new));
         }
         Ok(())
     }
+}
+
+/// Replaces each plan that has a harm by its refusal.
+async fn check_and_read_old_values(admin: &Admin, plans: &mut [Result<ConfigPlan, Error>], front: &mut dyn Front) {
+    for planned in plans.iter_mut() {
+        let Ok(plan) = planned else { continue };
+
+        if let Err(e) = check(admin, plan, front).await {
+            *planned = Err(e);
+        }
+    }
+
+    let touched = plans.iter().flatten();
+    let touched: Vec<_> = touched
+        .map(|plan| plan.effect.of(plan.change.resource.clone()))
+        .collect();
+    let present = AlterConfigs::read(&admin.with_timeout(OLD_VALUES_LIMIT), &touched).await;
+
+    for (plan, present) in plans.iter_mut().flatten().zip(present) {
+        for found in present.unwrap_or_default() {
+            plan.old.insert(found.name, found.setting);
+        }
+    }
+}
+
+async fn check(admin: &Admin, plan: &ConfigPlan, front: &mut dyn Front) -> Result<(), Error> {
+    let resource = &plan.change.resource;
+
+    for harm in harms::of_values(resource, &plan.effect) {
+        front.consent().permit(harm)?;
+    }
+
+    if resource.resource_type == ResourceType::Broker {
+        for harm in harms::of_broker_keys(admin, plan).await {
+            front.consent().permit(harm)?;
+        }
+        warn_of_cordon(admin, plan, front).await;
+    }
+    Ok(())
 }
 
 impl ListChange {

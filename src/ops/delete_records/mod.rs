@@ -39,8 +39,8 @@ pub struct Deletion {
 pub enum Offsets {
     /// Each partition has its own offset.
     Listed(Vec<DeleteRecords>),
-    OfTopic {
-        topic: String,
+    OfTopics {
+        topics: Vec<String>,
         /// `None` means all partitions.
         partitions: Option<BTreeSet<i32>>,
         before: Before,
@@ -54,7 +54,7 @@ impl Offsets {
                 let names = changes.iter().map(|change| change.partition.topic.to_string());
                 BTreeSet::from_iter(names).into_iter().collect()
             }
-            Self::OfTopic { topic, .. } => vec![topic.clone()],
+            Self::OfTopics { topics, .. } => topics.clone(),
         }
     }
 }
@@ -111,7 +111,7 @@ impl Deletion {
             plan = plan.with_present(&admin.with_timeout(COUNT_TIMEOUT)).await;
         }
 
-        if let Offsets::OfTopic {
+        if let Offsets::OfTopics {
             before: Before::TimeWithoutZone(readings),
             ..
         } = self.offsets
@@ -160,15 +160,16 @@ async fn plan_changes(admin: &Admin, deletion: &Deletion) -> Result<Plan<DeleteR
             }
             changes
         }
-        Offsets::OfTopic {
-            topic,
+        Offsets::OfTopics {
+            topics,
             partitions,
             before,
         } => {
             // An offset that is looked up belongs to the topic that exists now, and not to a later one of that name.
-            identity = Some(Identity::read(admin, [topic.clone()].into()).await?);
+            let topics = BTreeSet::from_iter(topics);
+            identity = Some(Identity::read(admin, topics.clone()).await?);
 
-            let partitions = find_partitions(admin, &topic, partitions).await?;
+            let partitions = find_partitions(admin, topics, partitions).await?;
             find_offsets(admin, partitions, before).await?
         }
     };
@@ -179,17 +180,20 @@ async fn plan_changes(admin: &Admin, deletion: &Deletion) -> Result<Plan<DeleteR
 
 async fn find_partitions(
     admin: &Admin,
-    topic: &str,
+    topics: BTreeSet<String>,
     chosen: Option<BTreeSet<i32>>,
 ) -> Result<Vec<TopicPartition>, Error> {
-    let counts = count_partitions(admin, [topic.to_owned()].into()).await?;
-    let count = counts.get(topic).copied().unwrap_or_default();
+    let counts = count_partitions(admin, topics).await?;
 
-    let numbers = chosen.unwrap_or_else(|| (0..).take(count).collect());
-    let partitions: Vec<_> = numbers
-        .into_iter()
-        .map(|number| TopicPartition::new(topic, number))
-        .collect();
+    let mut partitions = Vec::new();
+    for (topic, count) in &counts {
+        let numbers = chosen.clone().unwrap_or_else(|| (0..).take(*count).collect());
+        partitions.extend(
+            numbers
+                .into_iter()
+                .map(|number| TopicPartition::new(topic.as_str(), number)),
+        );
+    }
 
     check_partitions(&partitions, &counts)?;
     Ok(partitions)

@@ -14,6 +14,7 @@ use super::kinds::{KINDS, kind_of};
 use crate::groups::{self, Kind};
 use crate::lag::Visibility;
 use crate::operations::{Command, Error, Front, Warning};
+use crate::topics::Term;
 
 #[derive(Clone, Debug)]
 pub enum Groups {
@@ -47,6 +48,50 @@ impl Groups {
             Self::Named(names) if names.len() == 1 => Some(&names[0]),
             _ => None,
         }
+    }
+
+    /// Whether a name looks like a regular expression. A bar alone does not, because ids such as `auth0|42` have one.
+    pub fn may_have_patterns(&self) -> bool {
+        matches!(self, Self::Named(names) if names.iter().any(|name| may_be_pattern(name)))
+    }
+
+    /// Takes the names that look like regular expressions for that, as commands for topics do. But a group's name can
+    /// have any character, so the name of an existing group stays a name.
+    #[boxed]
+    pub async fn with_patterns_resolved(self, admin: &Admin) -> Result<Self, Error> {
+        if !self.may_have_patterns() {
+            return Ok(self);
+        }
+        let listed = admin.list_groups(&ListGroupsOptions::default()).await?.all()?;
+        let mut existing: Vec<_> = listed.into_iter().map(|group| group.group_id).collect();
+        existing.sort();
+
+        let mut names = Vec::new();
+        let mut patterns = Vec::new();
+        let mut selected = Vec::new();
+        for word in self.names() {
+            match matches_of_word(&word, &existing)? {
+                Some(matches) => {
+                    selected.extend(matches);
+                    patterns.push(word);
+                }
+                None => names.push(word),
+            }
+        }
+
+        match (&patterns[..], names.is_empty()) {
+            ([], _) => return Ok(self),
+            ([pattern], true) => return Ok(Self::Matching(pattern.clone())),
+            _ => {}
+        }
+        if let Some(missing) = names.iter().find(|name| !existing.contains(name)) {
+            return Err(Error::UnlistedGroup(missing.clone()));
+        }
+
+        selected.extend(names);
+        selected.sort();
+        selected.dedup();
+        Ok(Self::Selected(selected))
     }
 
     /// Keeps the items whose group is selected.
@@ -136,6 +181,28 @@ impl Groups {
             Self::Named(names) | Self::Selected(names) => command.options("group", names),
             Self::Matching(pattern) => command.option("regex", pattern),
         }
+    }
+}
+
+fn may_be_pattern(word: &str) -> bool {
+    word.contains(['*', '?', '(', '[', '\\'])
+}
+
+/// The groups that a word matches, or `None` if it is a name.
+fn matches_of_word(word: &str, existing: &[String]) -> Result<Option<Vec<String>>, Error> {
+    if !may_be_pattern(word) || existing.iter().any(|name| name == word) {
+        return Ok(None);
+    }
+
+    Term::Pattern(word.to_owned()).refuse_glob()?;
+    if JavaRegex::new(word).is_err() {
+        return Ok(None);
+    }
+
+    match Groups::Matching(word.to_owned()).filter(existing.to_vec(), |name| name) {
+        // A reset may be about to create a group such as `app[1]`.
+        Err(Error::NoMatchingGroup(_)) if !word.contains('*') => Ok(None),
+        matches => matches.map(Some),
     }
 }
 

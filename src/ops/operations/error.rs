@@ -100,6 +100,11 @@ pub enum Error {
     CostlyPattern(String),
     #[error("Topic '{}' does not exist", .0.join("' and '"))]
     MissingTopics(Vec<String>),
+    #[error(
+        "'{typed}' is a regular expression here, and would not match what it does in a shell; write '{meant}', or \
+         '({typed})' if you mean it"
+    )]
+    Glob { typed: String, meant: String },
     #[error("no other topic matches, so nothing was changed")]
     OnlyInternalTopics,
     #[error("topic '{0}' does not exist")]

@@ -1,5 +1,7 @@
 //! Selects topics by a regular expression, as `--include` does.
 
+use std::collections::{HashMap, HashSet};
+
 use kt_formats::topic_name::is_internal;
 use kt_java::regex::JavaRegex;
 
@@ -59,6 +61,41 @@ impl TopicFilter {
     }
 }
 
+/// The topics that each plain name matches as a regular expression, in which only its dots are special.
+///
+/// A command can name thousands of topics, which is too many to try each name on each topic. But names have their dots
+/// in few different places. So each topic is looked up with dots in those places.
+pub(super) fn matches_of_names<'a>(
+    names: impl Iterator<Item = &'a str>,
+    topics: &[String],
+) -> HashMap<&'a str, Vec<String>> {
+    let mut by_name = HashMap::<_, Vec<String>>::new();
+    let mut dots_by_length = HashMap::<usize, HashSet<Vec<usize>>>::new();
+    for name in names {
+        let dots = name.match_indices('.').map(|(index, _)| index).collect();
+
+        dots_by_length.entry(name.len()).or_default().insert(dots);
+        by_name.insert(name, Vec::new());
+    }
+
+    for topic in topics {
+        // A topic's own dots can make two places give the same name.
+        let mut candidates = HashSet::new();
+        for dots in dots_by_length.get(&topic.len()).into_iter().flatten() {
+            let letters = topic.char_indices();
+            let dotted = letters.map(|(index, letter)| if dots.contains(&index) { '.' } else { letter });
+            candidates.insert(dotted.collect::<String>());
+        }
+
+        for name in candidates {
+            if let Some(found) = by_name.get_mut(name.as_str()) {
+                found.push(topic.clone());
+            }
+        }
+    }
+    by_name
+}
+
 /// Whether one alternative of a regular expression is just this name, as in `^(orders|shop[.]returns)$`.
 pub(super) fn spells_out(pattern: &str, topic: &str) -> bool {
     let unescaped = pattern.replace("[.]", ".").replace('\\', "");
@@ -82,6 +119,18 @@ mod tests {
                 && !f.try_allows("bc", false).unwrap()
                 && !f.try_allows("xa", false).unwrap()
         );
+    }
+
+    #[test]
+    fn plain_names_match_what_their_regular_expressions_match() {
+        let topics = ["a.b", "a-b", "a_b", "ab", "a.b.c", "a-b.c", "a.b-c", "abc", "..."].map(String::from);
+        let names = ["a.b", "a-b", "a.b.c", "a-b.c", "...", "a.", "none"];
+        let by_name = matches_of_names(names.into_iter(), &topics);
+
+        for name in names {
+            let expected = TopicFilter::include(name).unwrap().select(topics.clone(), false);
+            assert_eq!(by_name[name], expected.unwrap(), "{name}");
+        }
     }
 
     #[test]

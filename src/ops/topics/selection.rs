@@ -1,6 +1,6 @@
 //! Which topics a request is about.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashSet};
 
 use kt_client::admin::{Admin, Items};
 use kt_client::{ApiError, topic_name};
@@ -8,7 +8,7 @@ use kt_formats::boxed;
 use kt_formats::topic_name::is_internal;
 use kt_formats::wire::ErrorCode;
 
-use super::filter::{TopicFilter, spells_out};
+use super::filter::{TopicFilter, matches_of_names, spells_out};
 use crate::operations::{Command, Error, Front, Warning};
 use crate::plan::{Change, Plan};
 
@@ -87,6 +87,17 @@ impl Term {
         }
         (meant != text).then_some(meant)
     }
+
+    /// Keeps a change from selecting other names than the user has in mind.
+    pub fn refuse_glob(&self) -> Result<(), Error> {
+        match self.meant_as_glob() {
+            Some(meant) => Err(Error::Glob {
+                typed: self.text().to_owned(),
+                meant,
+            }),
+            None => Ok(()),
+        }
+    }
 }
 
 fn is_in_names(letter: char) -> bool {
@@ -112,8 +123,8 @@ impl Selection {
             Topics::All => Ok(all),
             Topics::KafkaPattern(pattern) | Topics::Name(pattern) => matches(pattern, &all),
             Topics::Lenient(terms) | Topics::Terms(terms) | Topics::Alternatives(terms) => {
-                let patterns: Vec<_> = terms.iter().map(Term::text).collect();
-                matches(&patterns.join("|"), &all)
+                let selected: BTreeSet<_> = matches_by_term(terms, &all)?.into_iter().flatten().collect();
+                Ok(selected.into_iter().collect())
             }
         }
     }
@@ -233,11 +244,11 @@ impl Selection {
         let all = self.visible(admin).await?;
         let mut selected = BTreeSet::new();
         let mut unmatched = Vec::new();
+        let given: HashSet<_> = terms.iter().map(Term::text).collect();
 
-        for term in terms {
-            let mut found = matches(term.text(), &all)?;
+        for (term, mut found) in terms.iter().zip(matches_by_term(terms, &all)?) {
             if let Term::Name(name) = term {
-                note_lookalikes(front, name, &found, terms);
+                note_lookalikes(front, name, &found, &given);
                 found.retain(|topic| topic == name);
             }
 
@@ -261,8 +272,8 @@ impl Selection {
         let names = self.matching(admin).await?;
 
         let mut unmatched = Vec::new();
-        for term in terms {
-            if matches(term.text(), &names)?.is_empty() {
+        for (term, found) in terms.iter().zip(matches_by_term(terms, &names)?) {
+            if found.is_empty() {
                 unmatched.push(term.text().to_owned());
             }
         }
@@ -303,9 +314,24 @@ fn matches(pattern: &str, topics: &[String]) -> Result<Vec<String>, Error> {
         .map_err(Error::CostlyPattern)
 }
 
-fn note_lookalikes(front: &mut dyn Front, name: &str, found: &[String], terms: &[Term]) {
+/// The topics that each term matches as a regular expression, in the order of `terms`.
+fn matches_by_term(terms: &[Term], topics: &[String]) -> Result<Vec<Vec<String>>, Error> {
+    let names = terms.iter().filter(|term| matches!(term, Term::Name(_)));
+    let by_name = matches_of_names(names.map(Term::text), topics);
+
+    let mut by_term = Vec::new();
+    for term in terms {
+        by_term.push(match term {
+            Term::Name(name) => by_name[name.as_str()].clone(),
+            Term::Pattern(pattern) => matches(pattern, topics)?,
+        });
+    }
+    Ok(by_term)
+}
+
+fn note_lookalikes(front: &mut dyn Front, name: &str, found: &[String], given: &HashSet<&str>) {
     let mut others = found.to_vec();
-    others.retain(|topic| terms.iter().all(|term| term.text() != topic));
+    others.retain(|topic| !given.contains(topic.as_str()));
 
     if !others.is_empty() {
         front.warn(Warning::Lookalikes {

@@ -2,10 +2,11 @@
 //!
 //! Changes configurations (with IncrementalAlterConfigs), quotas and SCRAM credentials.
 
+use std::collections::HashMap;
 use std::time::Duration;
 
 use indexmap::IndexMap;
-use kt_client::admin::{Admin, QuotaAlteration, ScramMechanism};
+use kt_client::admin::{Admin, ConfigResource, QuotaAlteration, ResourceType, ScramMechanism};
 use kt_client::props::Properties;
 use kt_client::{ApiError, config_def};
 use kt_formats::boxed;
@@ -20,16 +21,17 @@ use kt_frame::ui::table::Receipt;
 use kt_frame::{CliError, CliResult, Dialect, Ui};
 use kt_java::hash::hash_map_order;
 use kt_java::lang::parse_double;
-use kt_ops::configs::alter::{ChangeConfigs, ListChange};
+use kt_ops::configs::alter::{ChangeConfigs, ConfigPlan, ListChange};
 use kt_ops::configs::changes::{AlterConfigs, Setting};
 use kt_ops::plan::scram::AlterCredentials;
-use kt_ops::plan::{self, Occasion, Plans};
+use kt_ops::plan::{self, Occasion, Plan, Plans};
+use kt_ops::topics::Usage;
 
 use super::altered::{self, Old};
 use super::changes::{Changes, in_kafkas_order, split_names, split_pairs};
 use super::entities::{ENTITY, EntityArgs, OTHER_ENTITIES, require_names};
-use super::{broker_wait, describe, for_each, quotas, resource, scram, with_timeout};
-use crate::front::attend;
+use super::{broker_wait, describe, for_each, patterns, quotas, resource, scram, with_timeout};
+use crate::front::{attend, failure};
 
 pub(super) static COMMAND: Command = Command {
     name: "configs alter",
@@ -54,7 +56,7 @@ pub(super) static COMMAND: Command = Command {
 #[derive(clap::Args)]
 #[command(override_usage = "kt configs alter [TOPIC]... [KEY=VALUE]... [OPTIONS]")]
 struct Args {
-    /// Topics, and configurations as KEY=VALUE, with units such as 1GiB or 7d.
+    /// Topics or regular expressions, and configurations as KEY=VALUE, with units such as 1GiB or 7d.
     #[arg(value_name = "TOPIC", value_parser = names::parse, group = ENTITY)]
     words: Vec<String>,
     /// Configurations to set, as a list: k1=v1,k2=[v1,v2].
@@ -144,11 +146,12 @@ impl Verb for Args {
         })
     }
 
-    async fn run(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
+    async fn run(ui: &mut Ui, session: &Session, mut request: Request) -> CliResult {
         let access = session.begin_change(ui, request.is_dry_run);
         let controllers = request.controllers.as_deref();
         let admin = session.admin_over_controllers(ui, controllers, access).await?;
 
+        patterns::expand(ui, &admin, &mut request.alter.entities, Usage::Change).await?;
         run(ui, session, &admin, request.alter).await
     }
 }
@@ -274,9 +277,8 @@ pub(crate) async fn run(ui: &mut Ui, session: &Session, admin: &Admin, mut reque
         request.check(ui)?;
         credentials.check(ui)?;
 
-        for entity in &credentials.entities {
-            let prepared = credentials.prepare(ui, admin, entity).await?;
-            prepared.alteration.apply(admin).await?;
+        for prepared in credentials.prepare(ui, admin).await? {
+            prepared?.alteration.apply(admin).await?;
         }
     }
 
@@ -292,10 +294,7 @@ pub(crate) async fn run(ui: &mut Ui, session: &Session, admin: &Admin, mut reque
 }
 
 async fn alter_all(ui: &mut Ui, session: &Session, admin: &Admin, request: &AlterEntities) -> CliResult {
-    let mut all = Vec::new();
-    for entity in &request.entities {
-        all.push((entity, request.prepare(ui, admin, entity).await));
-    }
+    let all: Vec<_> = request.entities.iter().zip(request.prepare(ui, admin).await?).collect();
 
     // A dry run does this anyway, and a single change cannot fail halfway.
     let mut plans = plans_of(&all);
@@ -304,13 +303,20 @@ async fn alter_all(ui: &mut Ui, session: &Session, admin: &Admin, request: &Alte
     }
     crate::front::review(ui, admin, &plans.edits(), Occasion::Named).await?;
 
+    let ends = apply_together(admin, config_changes(&all)).await;
+
     for_each(ui, all, async |ui, (entity, prepared)| match prepared {
         Ok(Prepared {
             alteration,
             effect,
             old,
         }) => {
-            let end = alteration.clone().apply(admin).await;
+            let end = match &alteration {
+                Alteration::Configs(change) if !ends.is_empty() => {
+                    ends[&change.resource].clone().map_err(explain_unsupported)
+                }
+                _ => alteration.clone().apply(admin).await,
+            };
             altered::print(ui, entity, &effect, &old, end, alteration.receipt(session))
         }
         Err(e) => altered::print(ui, entity, &request.changes, &Old::new(), Err(e), Receipt::default()),
@@ -318,12 +324,35 @@ async fn alter_all(ui: &mut Ui, session: &Session, admin: &Admin, request: &Alte
     .await
 }
 
+/// Makes the changes of several resources as one plan, which needs as many requests as a single change. Leaves a single
+/// change to [`Alteration::apply`], which has the time limits of Kafka's script.
+async fn apply_together(admin: &Admin, changes: Vec<AlterConfigs>) -> HashMap<ConfigResource, Result<(), ApiError>> {
+    if changes.len() < 2 {
+        return HashMap::new();
+    }
+
+    let ends = Plan::of(changes).apply(admin).await;
+    ends.into_iter().map(|(change, end)| (change.resource, end)).collect()
+}
+
+fn config_changes(all: &[(&Entity, CliResult<Prepared>)]) -> Vec<AlterConfigs> {
+    let mut changes = Vec::new();
+
+    for prepared in all.iter().filter_map(|(_, prepared)| prepared.as_ref().ok()) {
+        if let Alteration::Configs(change) = &prepared.alteration {
+            changes.push(change.clone());
+        }
+    }
+    changes
+}
+
 fn plans_of(all: &[(&Entity, CliResult<Prepared>)]) -> Plans {
     let mut plans = Plans::default();
+    plans.push(config_changes(all));
 
     for prepared in all.iter().filter_map(|(_, prepared)| prepared.as_ref().ok()) {
         match &prepared.alteration {
-            Alteration::Configs(change) => plans.push([change.clone()]),
+            Alteration::Configs(_) => {}
             Alteration::Quotas(change) => plans.push([change.clone()]),
             Alteration::Credentials(change) => plans.push([change.clone()]),
         }
@@ -378,16 +407,29 @@ impl AlterEntities {
         })
     }
 
-    async fn prepare(&self, ui: &mut Ui, admin: &Admin, entity: &Entity) -> CliResult<Prepared> {
-        match self.kind(entity)? {
-            Kind::Configs => self.prepare_configs(ui, admin, entity).await,
-            Kind::Quotas => self.prepare_quotas(ui, admin, entity).await,
-            Kind::Credentials => Ok(Prepared {
-                alteration: Alteration::Credentials(scram::alteration(ui, &entity.names[0], &self.changes)?),
-                effect: self.changes.clone(),
-                old: Old::new(),
-            }),
+    /// Returns the changes of each entity, or why it cannot have them. All entities have the same types.
+    async fn prepare(&self, ui: &mut Ui, admin: &Admin) -> CliResult<Vec<CliResult<Prepared>>> {
+        if self.entities.iter().all(|entity| !entity.primary_type().has_quotas()) {
+            return self.prepare_configs(ui, admin).await;
         }
+
+        let mut all = Vec::new();
+        for entity in &self.entities {
+            all.push(self.prepare_quotas_or_credentials(ui, admin, entity).await);
+        }
+        Ok(all)
+    }
+
+    async fn prepare_quotas_or_credentials(&self, ui: &Ui, admin: &Admin, entity: &Entity) -> CliResult<Prepared> {
+        if let Kind::Quotas = self.kind(entity)? {
+            return self.prepare_quotas(ui, admin, entity).await;
+        }
+
+        Ok(Prepared {
+            alteration: Alteration::Credentials(scram::alteration(ui, &entity.names[0], &self.changes)?),
+            effect: self.changes.clone(),
+            old: Old::new(),
+        })
     }
 
     /// Fails if the entity cannot have one of the names that are changed.
@@ -475,20 +517,37 @@ impl AlterEntities {
         self.passes_unknown_quotas && are_numbers && !name.to_uppercase().starts_with("SCRAM")
     }
 
-    async fn prepare_configs(&self, ui: &mut Ui, admin: &Admin, entity: &Entity) -> CliResult<Prepared> {
-        let name = &entity.names[0];
+    async fn prepare_configs(&self, ui: &mut Ui, admin: &Admin) -> CliResult<Vec<CliResult<Prepared>>> {
+        let mut resources = Vec::new();
+        for entity in &self.entities {
+            resources.push(resource(entity.primary_type(), &entity.names[0])?);
+        }
+
         let request = ChangeConfigs {
-            resource: resource(entity.primary_type(), name)?,
+            resources,
             changes: self.changes.clone(),
             lists: self.lists.clone(),
             checks_first: ui.dialect().has_safeguards(),
             broker_wait: broker_wait(ui)?,
         };
-        let plan = attend(ui, admin, async |front| request.plan(admin, front).await).await?;
+        let plans = attend(ui, admin, async |front| Ok(request.plan(admin, front).await)).await?;
 
-        if entity.primary_type() == EntityType::BrokerLoggers {
-            self.check_loggers(admin, name).await?;
+        let mut all = Vec::new();
+        for plan in plans {
+            all.push(match plan {
+                Ok(plan) => self.prepare_plan(admin, plan).await,
+                Err(e) => Err(failure(ui, e)),
+            });
         }
+        Ok(all)
+    }
+
+    async fn prepare_plan(&self, admin: &Admin, plan: ConfigPlan) -> CliResult<Prepared> {
+        let resource = &plan.change.resource;
+        if resource.resource_type == ResourceType::BrokerLogger {
+            self.check_loggers(admin, &resource.name).await?;
+        }
+
         Ok(Prepared {
             alteration: Alteration::Configs(plan.change),
             effect: plan.effect,

@@ -18,10 +18,12 @@ use kt_frame::{CliError, CliResult, Ui};
 use kt_java::hash::hash_map_order;
 use kt_java::output::{Older, Output};
 use kt_ops::configs::changes::own_source;
+use kt_ops::topics::Usage;
 use serde_json::Value;
 
 use super::entities::{self, EntityArgs, OTHER_ENTITIES};
-use super::{for_each, older, quotas, resource, summary, validate_topic, with_timeout};
+use super::prefetched::Prefetched;
+use super::{for_each, older, patterns, quotas, resource, summary, validate_topic, with_timeout};
 
 pub(super) static COMMAND: Command = Command {
     name: "configs describe",
@@ -46,7 +48,7 @@ pub(super) static COMMAND: Command = Command {
 #[derive(clap::Args)]
 #[command(override_usage = "kt configs describe [TOPIC]... [OPTIONS]")]
 struct Args {
-    /// The topics to describe.
+    /// Topics, or regular expressions.
     #[arg(value_name = "TOPIC", value_parser = names::parse, group = entities::ENTITY)]
     topics: Vec<String>,
     /// Also show static and default configurations.
@@ -83,16 +85,17 @@ impl Verb for Args {
         })
     }
 
-    async fn run(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
+    async fn run(ui: &mut Ui, session: &Session, mut request: Request) -> CliResult {
         let controllers = request.controllers.as_deref();
         let admin = session.admin_over_controllers(ui, controllers, Access::Read).await?;
 
+        patterns::expand(ui, &admin, &mut request.describe.entities, Usage::Read).await?;
         run(ui, &admin, request.describe).await
     }
 }
 
 /// Their answer takes about 300 kB.
-const TOPICS_PER_REQUEST: usize = 100;
+pub(super) const TOPICS_PER_REQUEST: usize = 100;
 
 pub const ENTITY_TYPE: Column = table::text("entity_type", "topic, broker, broker-logger, client-metric or group")
     .headed("TYPE")
@@ -141,16 +144,45 @@ pub(crate) struct DescribeEntities {
 }
 
 pub(crate) async fn run(ui: &mut Ui, admin: &Admin, request: DescribeEntities) -> CliResult {
+    let prefetched = Prefetched::read(admin, &request.entities).await;
+
     for_each(ui, request.entities.iter().collect::<Vec<_>>(), async |ui, entity| {
         if ui.prints_as_with_zookeeper() {
             older::describe(ui, admin, entity).await
         } else if entity.primary_type().has_quotas() {
             describe_quotas(ui, admin, entity).await
+        } else if let Some(entries) = prefetched.of(entity) {
+            print_topic(ui, &entity.names[0], entries, request.includes_defaults)
         } else {
             describe_resources(ui, admin, &request, entity).await
         }
     })
     .await
+}
+
+/// `entries` include the defaults, which are printed only with `all`.
+fn print_topic(ui: &mut Ui, name: &str, entries: &[ConfigEntry], all: bool) -> CliResult {
+    let entity_type = EntityType::Topics;
+    if !all && ui.shows_tables() {
+        return summary::print(ui, entity_type, name, entries.to_vec());
+    }
+
+    let override_source = own_source(&resource(entity_type, name)?);
+    let shown = entries.iter().filter(|entry| all || entry.source == override_source);
+
+    if ui.format() == Format::Kafka {
+        writeln!(ui.out(), "{} are:", heading(entity_type, name, all))?;
+        for entry in shown {
+            writeln!(ui.out(), "  {}", entry_text(entry))?;
+        }
+        return Ok(());
+    }
+
+    let mut sheet = Sheet::new(&CONFIGS);
+    for entry in shown {
+        sheet.push(entry_row(entity_type, name, entry));
+    }
+    sheet.print(ui)
 }
 
 async fn describe_resources(ui: &mut Ui, admin: &Admin, request: &DescribeEntities, wanted: &Entity) -> CliResult {
@@ -185,7 +217,8 @@ async fn describe_resources(ui: &mut Ui, admin: &Admin, request: &DescribeEntiti
         && ui.shows_tables()
         && summary::covers(entity_type, name)
     {
-        return summary::print(ui, admin, entity_type, name).await;
+        let entries = entries(admin, entity_type, name, true).await?;
+        return summary::print(ui, entity_type, name, entries);
     }
 
     let entities = match name {
@@ -355,7 +388,7 @@ fn scala_set_order(mut names: Vec<String>) -> Vec<String> {
     names
 }
 
-async fn group_ids(admin: &Admin) -> CliResult<Vec<String>> {
+pub(super) async fn group_ids(admin: &Admin) -> CliResult<Vec<String>> {
     let listed = admin.list_groups(&ListGroupsOptions::default()).await?;
     match listed.errors.into_iter().next() {
         Some(e) => Err(e.into()),
@@ -382,7 +415,7 @@ pub async fn entries(admin: &Admin, entity_type: EntityType, name: &str, all: bo
 }
 
 /// Like [`entries`] for each name, in one request.
-async fn entries_of(
+pub(super) async fn entries_of(
     admin: &Admin,
     entity_type: EntityType,
     names: &[String],

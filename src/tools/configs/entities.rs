@@ -16,8 +16,9 @@ pub(super) const ENTITY: &str = "entity";
 #[derive(Clone, clap::Args)]
 #[command(group = ArgGroup::new(ENTITY).required(true).multiple(true))]
 pub(super) struct EntityArgs {
-    /// A topic. Each option that takes a name is repeatable.
+    /// A topic, or a regular expression. Each option that takes a name is repeatable.
     #[arg(short, long, value_name = "TOPIC", value_parser = names::parse, group = ENTITY)]
+    #[arg(aliases = ["include", "regex"])]
     topic: Vec<String>,
     /// A broker, by its id.
     #[arg(long, value_name = "BROKER", value_parser = names::parse, group = ENTITY)]
@@ -25,7 +26,7 @@ pub(super) struct EntityArgs {
     /// The defaults for all brokers.
     #[arg(long, group = ENTITY)]
     broker_defaults: bool,
-    /// A group.
+    /// A group, or a regular expression.
     #[arg(short, long, value_name = "GROUP", value_parser = names::parse, group = ENTITY)]
     group: Vec<String>,
     /// A user, for its quotas and SCRAM credentials.

@@ -12,9 +12,12 @@ use kt_frame::cluster::{Access, Session, nearest};
 use kt_frame::definition::{Command, Verb};
 use kt_frame::ui::table::Sheet;
 use kt_frame::{CliError, CliResult, Ui};
+use kt_ops::topics::Usage;
 
 use super::describe::{self, CONFIGS, DescribeEntities, entry_row};
 use super::entities::{ENTITY, EntityArgs, OTHER_ENTITIES};
+use super::patterns;
+use super::prefetched::Prefetched;
 
 pub(super) static COMMAND: Command = Command {
     name: "configs get",
@@ -99,6 +102,12 @@ pub(crate) async fn run(ui: &mut Ui, admin: &Admin, request: GetConfigs) -> CliR
     if entity_type == EntityType::Topics {
         describe.entities.extend(take_topics(admin, &mut keys).await);
     }
+
+    // A script that gives a pattern gets the names even if only one matches.
+    let given = describe.entities.clone();
+    patterns::expand(ui, admin, &mut describe.entities, Usage::Read).await?;
+    let prints_names = given.len() > 1 || given != describe.entities;
+
     if keys.is_empty() {
         return describe::run(ui, admin, describe).await;
     }
@@ -108,9 +117,10 @@ pub(crate) async fn run(ui: &mut Ui, admin: &Admin, request: GetConfigs) -> CliR
         ));
     }
 
+    let prefetched = Prefetched::read(admin, &describe.entities).await;
     let mut found = Vec::new();
     for entity in &describe.entities {
-        let entries = entries_of(ui, admin, entity).await?;
+        let entries = entries_of(ui, admin, entity, &prefetched).await?;
         for key in &keys {
             let entry = find(entity, &entries, key)?;
             if entry.value.is_none()
@@ -139,7 +149,7 @@ pub(crate) async fn run(ui: &mut Ui, admin: &Admin, request: GetConfigs) -> CliR
             )));
         }
 
-        if describe.entities.len() > 1 {
+        if prints_names {
             write!(ui.out(), "{}\t", entity.names[0])?;
         }
         if keys.len() > 1 {
@@ -192,8 +202,9 @@ pub(crate) async fn check_keys(ui: &mut Ui, admin: &Admin, entities: &[Entity], 
         .iter()
         .filter(|entity| entity.has(EntityType::Topics) || entity.has(EntityType::Groups));
 
+    let prefetched = Prefetched::read(admin, entities).await;
     for entity in checked {
-        let entries = entries_of(ui, admin, entity).await?;
+        let entries = entries_of(ui, admin, entity, &prefetched).await?;
         for key in keys {
             find(entity, &entries, key)?;
         }
@@ -201,7 +212,16 @@ pub(crate) async fn check_keys(ui: &mut Ui, admin: &Admin, entities: &[Entity], 
     Ok(())
 }
 
-async fn entries_of(ui: &mut Ui, admin: &Admin, entity: &Entity) -> CliResult<Vec<ConfigEntry>> {
+async fn entries_of(
+    ui: &mut Ui,
+    admin: &Admin,
+    entity: &Entity,
+    prefetched: &Prefetched,
+) -> CliResult<Vec<ConfigEntry>> {
+    if let Some(entries) = prefetched.of(entity) {
+        return Ok(entries.to_vec());
+    }
+
     let entity_type = entity.primary_type();
     let name = &entity.names[0];
 

@@ -10,6 +10,8 @@ pub(crate) mod describe;
 mod entities;
 pub(crate) mod get;
 pub(crate) mod older;
+mod patterns;
+mod prefetched;
 mod quotas;
 mod scram;
 pub mod script;

@@ -1,13 +1,13 @@
 //! What a terminal shows of one topic or broker: its overrides, and the main values that it inherits.
 
-use kt_client::admin::{Admin, ConfigEntry, ConfigSource};
+use kt_client::admin::{ConfigEntry, ConfigSource};
 use kt_frame::args::configs::EntityType;
 use kt_frame::ui::count;
 use kt_frame::ui::table::{self, Sheet};
 use kt_frame::{CliResult, Ui};
 use kt_ops::configs::changes::own_source;
 
-use super::describe::{self, CONFIGS, entry_row};
+use super::describe::{CONFIGS, entry_row};
 use super::resource;
 
 const MAIN_OF_TOPIC: &[&str] = &[
@@ -40,7 +40,8 @@ pub(super) fn covers(entity_type: EntityType, name: &str) -> bool {
     matches!(entity_type, EntityType::Topics | EntityType::Brokers) && !name.is_empty()
 }
 
-pub(super) async fn print(ui: &mut Ui, admin: &Admin, entity_type: EntityType, name: &str) -> CliResult {
+/// `entries` include the defaults.
+pub(super) fn print(ui: &mut Ui, entity_type: EntityType, name: &str, entries: Vec<ConfigEntry>) -> CliResult {
     let main = if entity_type == EntityType::Topics {
         MAIN_OF_TOPIC
     } else {
@@ -48,7 +49,6 @@ pub(super) async fn print(ui: &mut Ui, admin: &Admin, entity_type: EntityType, n
     };
     let override_source = own_source(&resource(entity_type, name)?);
 
-    let entries = describe::entries(admin, entity_type, name, true).await?;
     let (overrides, mut inherited): (Vec<_>, Vec<_>) =
         entries.into_iter().partition(|entry| entry.source == override_source);
     inherited.retain(|entry| main.contains(&entry.name.as_str()) && entry.value.is_some());

@@ -8,11 +8,12 @@ use kt_frame::cluster::Session;
 use kt_frame::definition::{Command, Verb};
 use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::operations;
+use kt_ops::topics::Usage;
 
 use super::alter::{self, AlterEntities};
 use super::changes::{in_kafkas_order, split_names};
 use super::entities::{ENTITY, EntityArgs, OTHER_ENTITIES};
-use super::{altered, get, wait_for_brokers};
+use super::{altered, get, patterns, wait_for_brokers};
 
 pub(super) static COMMAND: Command = Command {
     name: "configs unset",
@@ -76,11 +77,12 @@ impl Verb for Args {
         })
     }
 
-    async fn run(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
+    async fn run(ui: &mut Ui, session: &Session, mut request: Request) -> CliResult {
         let access = session.begin_change(ui, request.is_dry_run);
         let controllers = request.controllers.as_deref();
         let admin = session.admin_over_controllers(ui, controllers, access).await?;
 
+        patterns::expand(ui, &admin, &mut request.alter.entities, Usage::Change).await?;
         wait_for_brokers(ui, &admin, &request.alter.entities).await?;
         if let Err(e) = get::check_keys(ui, &admin, &request.alter.entities, &request.alter.changes.deleted).await {
             return Err(explain_further_topics(ui, &admin, &request.alter).await.unwrap_or(e));

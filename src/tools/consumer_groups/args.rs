@@ -13,9 +13,10 @@ use kt_java::regex::JavaRegex;
 use kt_ops::groups::partitions::topic_with_partitions;
 use kt_ops::groups::reset::{OffsetsByGroup, ResetOffsets, Scenario};
 use kt_ops::groups::{DeleteGroups, DeleteOffsets, Narrowing};
+use kt_ops::topics::Usage;
 
 use super::{CHOOSE_A_SCENARIO, DescribeGroups, Groups, Kind, ResetRequest, RowFilter, Topics, View};
-use crate::front::attend;
+use crate::front::{attend, expand_topics};
 
 pub(super) const ADVANCED: &str = "Advanced";
 
@@ -38,7 +39,7 @@ pub(super) const IGNORED_BY_LISTS: &[&str] = &[
 
 #[derive(Debug, Args)]
 pub(super) struct GroupNames {
-    /// The groups.
+    /// Names, or regular expressions.
     #[arg(value_name = "GROUP", value_parser = names::parse)]
     groups: Vec<String>,
     /// A group, instead of an argument. Repeatable.
@@ -85,7 +86,8 @@ pub(super) struct Selecting<Request> {
     pub narrowing: Narrowing,
 }
 
-/// Narrows `groups`, and names those that it leaves out. `kind` is `None` for a command that takes groups of any kind.
+/// Resolves the patterns in `groups`, narrows them, and names those that it leaves out. `kind` is `None` for a command
+/// that takes groups of any kind.
 pub(super) async fn narrow(
     ui: &mut Ui,
     admin: &Admin,
@@ -93,12 +95,24 @@ pub(super) async fn narrow(
     narrowing: &Narrowing,
     kind: Option<Kind>,
 ) -> CliResult {
+    let mut narrowing = narrowing.clone();
+    expand_topics(ui, admin, &mut narrowing.topics, Usage::Read).await?;
+
     *groups = attend(ui, admin, async |front| {
-        narrowing.apply(admin, groups.clone(), kind, front).await
+        let selected = groups.clone().with_patterns_resolved(admin).await?;
+        narrowing.apply(admin, selected, kind, front).await
     })
     .await?;
 
     Ok(())
+}
+
+/// Replaces the patterns among the topics whose offsets change.
+pub(super) async fn expand_changed_topics(ui: &mut Ui, admin: &Admin, topics: &mut Topics) -> CliResult {
+    match topics {
+        Topics::Named(arguments) => expand_topics(ui, admin, arguments, Usage::Change).await,
+        Topics::All | Topics::Unspecified => Ok(()),
+    }
 }
 
 pub(super) const TYPES: [GroupType; 4] = [
@@ -301,7 +315,7 @@ impl DeleteOffsetsArgs {
         };
 
         let mut narrowing = self.filters.to_narrowing();
-        if narrowing.topics.is_empty() && groups.single().is_none() {
+        if narrowing.topics.is_empty() && (groups.single().is_none() || groups.may_have_patterns()) {
             narrowing.topics.clone_from(&topics);
         }
 
@@ -326,7 +340,7 @@ impl DeleteOffsetsArgs {
 pub(super) struct ResetArgs {
     #[command(flatten)]
     groups: GroupNames,
-    /// A topic, or some of its partitions: orders:0,1. Repeatable.
+    /// A topic, a regular expression, or some partitions: orders:0,1. Repeatable.
     #[arg(short, long, value_name = "TOPIC", value_parser = parse_topic)]
     topic: Vec<String>,
     /// All topics in which the group has offsets, and that you may describe.

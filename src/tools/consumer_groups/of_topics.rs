@@ -5,9 +5,10 @@ use kt_frame::ui::edits;
 use kt_frame::{CliResult, Ui};
 use kt_ops::groups::{Groups, Readers};
 use kt_ops::operations::Error;
+use kt_ops::topics::Usage;
 
 use super::ListGroups;
-use crate::front::failure;
+use crate::front::{expand_topics, failure};
 
 /// Prints the groups that match the request's pattern, and have an offset or an assignment in one of its topics. Fails
 /// afterwards if that is unknown for some groups.
@@ -18,7 +19,9 @@ pub(crate) async fn print_readers(
     groups: Vec<GroupListing>,
     print: impl FnOnce(&mut Ui, Vec<GroupListing>) -> CliResult,
 ) -> CliResult {
-    let topics = &request.topics;
+    let mut topics = request.topics.clone();
+    expand_topics(ui, admin, &mut topics, Usage::Read).await?;
+
     let mut groups = match &request.pattern {
         Some(pattern) => match Groups::Matching(pattern.clone()).filter(groups, |group| &group.group_id) {
             // An empty list is an answer.
@@ -31,7 +34,7 @@ pub(crate) async fn print_readers(
         return print(ui, groups);
     }
 
-    let readers = Readers::of(admin, topics, &groups).await;
+    let readers = Readers::of(admin, &topics, &groups).await;
     let readers = readers.map_err(|e| failure(ui, e))?;
 
     groups.retain(|group| readers.groups.contains(&group.group_id));

@@ -11,10 +11,12 @@ use kt_frame::cluster::Session;
 use kt_frame::definition::{Command, Verb};
 use kt_frame::{CliError, CliResult, Dialect, Ui};
 use kt_ops::groups::partitions::topic_with_partitions;
+use kt_ops::topics::Usage;
 
 use super::{Before, DELETED, Deletion, Offsets, offsets_file};
 use crate::consumer_groups::args::parse_topic;
 use crate::delete_records;
+use crate::front::expand_topics;
 use kt_frame::args::json_layouts::{self, Partitions};
 use kt_frame::args::plan_file;
 
@@ -41,11 +43,12 @@ pub(crate) static COMMAND: Command = Command {
 #[command(group(ArgGroup::new("source").required(true).args(["name", "topic", "offset_json_file"])))]
 #[command(group(ArgGroup::new("before").args(["before_offset", "before_time"]).conflicts_with("offset_json_file")))]
 pub(crate) struct Args {
-    /// Topic to delete records from, or some of its partitions: orders:0,1.
+    /// A topic, a regular expression, or some partitions: orders:0,1.
     #[arg(value_name = "TOPIC", value_parser = parse_topic, requires = "before")]
     name: Option<String>,
     /// The topic, as an option.
     #[arg(short, long, value_name = "TOPIC", value_parser = parse_topic, requires = "before")]
+    #[arg(aliases = ["include", "regex"])]
     topic: Option<String>,
     /// Delete the records before this offset, or all records with -1.
     #[arg(long, value_name = "OFFSET", allow_negative_numbers = true)]
@@ -82,10 +85,13 @@ impl Verb for Args {
         })
     }
 
-    async fn run(ui: &mut Ui, session: &Session, deletion: Deletion) -> CliResult {
+    async fn run(ui: &mut Ui, session: &Session, mut deletion: Deletion) -> CliResult {
         let access = session.begin_change_with_rows(ui, deletion.is_dry_run);
         let admin = session.admin(ui, access).await?;
 
+        if let Offsets::OfTopics { topics, .. } = &mut deletion.offsets {
+            expand_topics(ui, &admin, topics, Usage::Change).await?;
+        }
         delete_records::run(ui, &admin, deletion).await
     }
 }
@@ -105,8 +111,8 @@ impl Args {
         let mut partitions: BTreeSet<_> = after_colon.iter().map(|named| named.partition).collect();
         partitions.extend(&self.partition);
 
-        Ok(Offsets::OfTopic {
-            topic: topic.to_owned(),
+        Ok(Offsets::OfTopics {
+            topics: vec![topic.to_owned()],
             partitions: (!partitions.is_empty()).then_some(partitions),
             before: self.before(ui)?,
         })

@@ -34,7 +34,7 @@ pub(crate) fn failure(ui: &Ui, error: Error) -> CliError {
             "{text}, as '{}' shows; name those of one type, or choose it with --of-type; JSON can describe all types",
             ui.suggestion("groups list")
         )),
-        Error::SeveralShareGroups => CliError::usage(text),
+        Error::SeveralShareGroups | Error::Glob { .. } => CliError::usage(text),
         Error::TopicArgument(_) => CliError::usage_with_help(text),
         Error::NoTopics(Kind::Streams) => {
             CliError::usage_with_help("One of the reset scopes should be defined: --all-input-topics, --input-topic.")

@@ -13,6 +13,7 @@ use kt_frame::{CliResult, Ui};
 use kt_ops::harm::Consent;
 use kt_ops::operations::{Error, Front, Progress, Warning};
 use kt_ops::plan::{Edit, Gate, Occasion};
+use kt_ops::topics::{Usage, expand_patterns, is_pattern};
 
 pub(crate) use self::errors::failure;
 pub(crate) use self::warnings::print as print_warning;
@@ -33,6 +34,17 @@ pub(crate) async fn review(ui: &mut Ui, admin: &Admin, edits: &[Edit], occasion:
     ui.flush()?;
 
     Gate::review(admin, edits, occasion).await.map_err(|e| failure(ui, e))
+}
+
+/// Replaces the patterns among topic arguments by the topics that they match.
+pub(crate) async fn expand_topics(ui: &mut Ui, admin: &Admin, arguments: &mut Vec<String>, usage: Usage) -> CliResult {
+    if arguments.iter().any(|argument| is_pattern(argument)) {
+        *arguments = attend(ui, admin, async |front| {
+            expand_patterns(admin, arguments, usage, front).await
+        })
+        .await?;
+    }
+    Ok(())
 }
 
 /// Runs one step of an operation in front of the user.

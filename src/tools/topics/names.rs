@@ -13,7 +13,7 @@ pub(super) struct TopicNames {
     words: Vec<String>,
     /// The same as TOPIC, for Kafka's spelling
     #[arg(short, long, value_name = "TOPIC", value_parser = names::parse)]
-    #[arg(aliases = ["include", "pattern", "topics"])]
+    #[arg(aliases = ["include", "pattern", "regex", "topics"])]
     topic: Vec<String>,
 }
 
@@ -64,13 +64,7 @@ impl TopicNames {
         let terms = self.terms()?;
 
         for term in &terms {
-            if let Some(meant) = term.meant_as_glob() {
-                return Err(CliError::usage(format!(
-                    "'{typed}' is a regular expression here, and would not match what it does in a shell; \
-                     write '{meant}', or '({typed})' if you mean it",
-                    typed = term.text()
-                )));
-            }
+            term.refuse_glob().map_err(|e| CliError::usage(e.to_string()))?;
         }
 
         // Kafka documents `--topic` as a regular expression, of whose alternatives only one has to exist.

@@ -132,3 +132,47 @@ fn a_reset_says_that_it_cannot_look_for_other_consumers() {
         "not checked whether a consumer with assign() overwrites the reset of group g",
     );
 }
+
+#[test]
+fn every_tool_takes_the_same_patterns() {
+    let (user, _broker) = User::with_broker("--topic ev-1:1 --topic ev-2:1 --topic other:1");
+    user.succeed(
+        "set -e; for topic in ev-1 ev-2 other; do seq 5 | kt produce $topic; done
+         kt groups reset app-1 app-2 'app-[1]' audit -t ev-1 -t ev-2 -t other --to-earliest --execute --accept misspelled-name",
+    );
+    let selected =
+        |line: &str, field: &str| user.succeed(&format!("kt {line} --jq 'map(.{field}) | unique | join(\" \")'"));
+
+    for (line, field) in [
+        ("topics describe 'ev-.*'", "topic"),
+        ("topics list --regex 'ev-.*'", "topic"),
+        ("configs set 'ev-.*' segment.ms=1d", "entity"),
+        ("configs describe --include 'ev-.*'", "entity"),
+        ("configs get 'ev-[0-9]' segment.ms", "entity"),
+        ("configs unset 'ev-.*' segment.ms", "entity"),
+        ("groups describe audit -t 'ev-.*'", "topic"),
+        ("groups reset audit -t 'ev-.*:0' --to-latest", "topic"),
+        ("groups delete-offsets audit 'ev-.*'", "topic"),
+        ("delete-records 'ev-.*' --before-offset 2", "topic"),
+    ] {
+        assert_eq!(selected(line, field), "ev-1 ev-2\n", "{line}");
+    }
+
+    for (line, groups) in [
+        ("groups list 'app-.'", "app-1 app-2\n"),
+        ("groups describe 'app-[0-9]'", "app-1 app-2\n"),
+        ("groups describe audit '(app-2)'", "app-2 audit\n"),
+        ("groups describe 'app-[1]'", "app-[1]\n"),
+        ("groups reset '(app-.)' --to-latest", "app-1 app-2\n"),
+    ] {
+        assert_eq!(selected(line, "group"), groups, "{line}");
+    }
+
+    user.fail("kt configs set 'ev-*' segment.ms=1d", "write 'ev-.*'");
+    user.fail("kt groups delete 'app-*'", "write 'app-.*'");
+    user.fail("kt groups reset 'nope.*' -t other --to-latest --execute", "no group");
+    user.fail("kt delete-records 'nope.*' --before-offset 2", "nope.*");
+
+    user.warn("kt configs set '.*' segment.ms=2d", "skipping __consumer_offsets");
+    assert_eq!(user.succeed("kt configs get 'oth.*' segment.ms"), "other\t172800000\n");
+}

@@ -69,3 +69,36 @@ fn a_reset_takes_fewer_round_trips_than_there_are_groups() {
     assert!(round_trips < 150, "{round_trips}");
     assert_eq!(user.run("kt lag --jq 'map(select(.lag == 4)) | length'").out(), "150\n");
 }
+
+/// How many requests a command sends, apart from commits.
+fn requests(user: &User, line: &str) -> usize {
+    let trace = user.succeed(&format!("{line} -v 2>&1"));
+    let sent = trace.lines().filter(|line| line.contains(" > "));
+
+    sent.filter(|line| !line.contains("OffsetCommit")).count()
+}
+
+#[test]
+fn many_topics_or_groups_share_their_requests() {
+    let (user, _broker) = User::with_broker("");
+    user.succeed("kt topics create $(seq -f t%g 100) -p 1 && seq 9 | kt produce t1");
+
+    for line in [
+        "kt configs set $(seq -f t%g 100) retention.ms=30d",
+        "kt configs set 't.*' cleanup.policy+=compact --accept unnamed-retention --dry-run",
+        "kt configs describe $(seq -f t%g 100)",
+        "kt configs get 't.*' retention.ms",
+        "kt configs unset 't.*' retention.ms",
+        "kt topics list -o json",
+        "kt groups reset $(seq -f g%g 100) --topic t1 --to-earliest --execute",
+        "kt groups reset --all-groups --shift-by 3 --execute",
+        "kt groups reset --all-groups --by-duration 1h",
+        "kt groups delete --all-groups --dry-run",
+    ] {
+        let count = requests(&user, line);
+        assert!((1..80).contains(&count), "{line}: {count}");
+    }
+
+    assert_eq!(requests(&user, "kt topics list"), 1);
+    assert_eq!(user.run("kt lag --jq 'map(select(.lag == 6)) | length'").out(), "100\n");
+}

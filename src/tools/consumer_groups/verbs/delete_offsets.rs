@@ -5,7 +5,7 @@ use kt_frame::definition::{Command, Verb};
 use kt_frame::{CliResult, Ui};
 
 use super::scope::{AnyKind, Consumers, Scope};
-use crate::consumer_groups::args::{DeleteOffsetsArgs, DeleteOffsetsRequest};
+use crate::consumer_groups::args::{DeleteOffsetsArgs, DeleteOffsetsRequest, expand_changed_topics};
 use crate::consumer_groups::delete_offsets;
 
 pub(super) static OF_ANY_KIND: Command = Command {
@@ -51,6 +51,8 @@ impl<S: Scope> Verb for Args<S> {
     async fn run(ui: &mut Ui, session: &Session, (mut request, scope): Self::Request) -> CliResult {
         let access = session.begin_change(ui, request.is_dry_run);
         let admin = session.admin(ui, access).await?;
+        expand_changed_topics(ui, &admin, &mut request.delete.topics).await?;
+
         let service = scope
             .select(ui, session, &admin, &mut request.groups, &request.narrowing)
             .await?;

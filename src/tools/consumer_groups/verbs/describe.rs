@@ -3,11 +3,13 @@
 use kt_frame::cluster::{Access, Session};
 use kt_frame::definition::{Command, Verb};
 use kt_frame::{CliResult, Ui};
+use kt_ops::topics::Usage;
 
 use super::scope::connect;
 use crate::consumer_groups::args::{DescribeArgs, GroupNames, IGNORED_BY_LISTS, Selecting, Timeout, narrow};
 use crate::consumer_groups::consumer::describe::{MEMBERS, OFFSETS, STATES};
 use crate::consumer_groups::{DescribeGroups, any_kind};
+use crate::front::expand_topics;
 
 pub(super) static OF_ANY_KIND: Command = Command {
     name: "groups describe",
@@ -36,6 +38,7 @@ impl Verb for AnyKindArgs {
 
         let admin = session.admin(ui, Access::Read).await?;
         narrow(ui, &admin, &mut request.groups, &narrowing, None).await?;
+        expand_topics(ui, &admin, &mut request.filter.topics, Usage::Read).await?;
 
         any_kind::describe(ui, session, &admin, &request).await
     }
@@ -73,6 +76,7 @@ impl Verb for ConsumerArgs {
 
         let service = connect(ui, session, Access::Read, timeout).await?;
         narrow(ui, &service.admin, &mut request.groups, &narrowing, Some(service.kind)).await?;
+        expand_topics(ui, &service.admin, &mut request.filter.topics, Usage::Read).await?;
 
         service.describe(ui, &request).await
     }

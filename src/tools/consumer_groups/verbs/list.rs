@@ -16,7 +16,10 @@ use crate::consumer_groups::{ListGroups, consumer, of_topics};
 #[derive(Debug, clap::Args)]
 struct Filters {
     /// Only groups whose whole name matches this regular expression.
-    #[arg(long, value_name = "REGEX", value_parser = check_regex)]
+    #[arg(value_name = "GROUP", value_parser = check_regex)]
+    pattern: Option<String>,
+    /// The same as GROUP.
+    #[arg(long, value_name = "REGEX", value_parser = check_regex, conflicts_with = "pattern")]
     regex: Option<String>,
     /// Only groups with an offset or an assignment in this topic. Repeatable.
     #[arg(short, long, alias = "of-topic", value_name = "TOPIC", value_parser = parse_topic)]
@@ -33,7 +36,7 @@ impl Filters {
             states: self.state.map(items),
             types: types.map(items),
             topics: self.topic,
-            pattern: self.regex,
+            pattern: self.pattern.or(self.regex),
         }
     }
 }

@@ -7,7 +7,7 @@ use kt_ops::groups::kinds;
 use kt_ops::groups::reset::Scenario;
 
 use super::scope::connect;
-use crate::consumer_groups::args::{ResetArgs, ResetCommand, narrow};
+use crate::consumer_groups::args::{ResetArgs, ResetCommand, expand_changed_topics, narrow};
 use crate::consumer_groups::reset::{RESET, Resetter};
 use crate::consumer_groups::{Groups, Kind, ResetRequest, Service};
 use crate::front::failure;
@@ -44,6 +44,7 @@ impl Verb for AnyKindArgs {
         let executes = command.request.reset.executes;
         let admin = session.admin(ui, Access::change_if(executes)).await?;
         narrow(ui, &admin, &mut command.request.reset.groups, &command.narrowing, None).await?;
+        expand_changed_topics(ui, &admin, &mut command.request.reset.topics).await?;
 
         let service = Service::new(session, &admin, Kind::Consumer, command.timeout.timeout);
         let mut resetter = Resetter::new(ui, service, command.request).await?;
@@ -120,6 +121,7 @@ impl Verb for ConsumerArgs {
 
         let groups = &mut command.request.reset.groups;
         narrow(ui, &service.admin, groups, &command.narrowing, Some(service.kind)).await?;
+        expand_changed_topics(ui, &service.admin, &mut command.request.reset.topics).await?;
 
         Resetter::new(ui, service, command.request).await?.run(ui).await
     }

@@ -1,0 +1,50 @@
+//! Replaces the regular expressions among the names of topics and groups by their matches.
+
+use indexmap::IndexSet;
+use kt_client::admin::Admin;
+use kt_frame::args::configs::entity::{Entity, EntityType};
+use kt_frame::{CliResult, Ui};
+use kt_ops::groups::Groups;
+use kt_ops::topics::Usage;
+
+use super::describe::group_ids;
+use crate::front::{expand_topics, failure};
+
+/// Afterwards no entity repeats, because Kafka refuses a request that has one twice. All `entities` have the same types.
+pub(super) async fn expand(ui: &mut Ui, admin: &Admin, entities: &mut Vec<Entity>, usage: Usage) -> CliResult {
+    let Some(first) = entities.first() else {
+        return Ok(());
+    };
+    let ([entity_type], [_]) = (&first.types[..], &first.names[..]) else {
+        return Ok(());
+    };
+    let entity_type = *entity_type;
+
+    let mut names: Vec<_> = entities.iter().flat_map(|entity| entity.names.clone()).collect();
+    match entity_type {
+        EntityType::Topics => expand_topics(ui, admin, &mut names, usage).await?,
+        EntityType::Groups => names = expand_groups(ui, admin, names).await?,
+        _ => {}
+    }
+
+    let entity = |name| Entity {
+        types: vec![entity_type],
+        names: vec![name],
+    };
+    *entities = IndexSet::<String>::from_iter(names).into_iter().map(entity).collect();
+    Ok(())
+}
+
+async fn expand_groups(ui: &Ui, admin: &Admin, names: Vec<String>) -> CliResult<Vec<String>> {
+    let resolved = Groups::Named(names).with_patterns_resolved(admin).await;
+
+    match resolved.map_err(|e| failure(ui, e))? {
+        Groups::Named(names) | Groups::Selected(names) => Ok(names),
+        pattern => {
+            let mut existing = group_ids(admin).await?;
+            existing.sort();
+
+            pattern.filter(existing, |name| name).map_err(|e| failure(ui, e))
+        }
+    }
+}
