@@ -4,6 +4,7 @@ use std::io::{self, BufWriter, IntoInnerError, Write};
 use std::sync::OnceLock;
 
 use indexmap::{IndexMap, IndexSet};
+use kt_java::lang::now_ms;
 pub use kt_ops::spreadsheet::csv_cell;
 use kt_ops::time::rough_duration;
 use serde::{Serialize, Serializer};
@@ -76,6 +77,10 @@ pub enum Kind {
     Number,
     /// A number of milliseconds. Tables show it as `3m 20s`.
     Duration,
+    /// A number of bytes. Tables show it as `1.5 GiB`.
+    Size,
+    /// Milliseconds since 1970. Tables show it as `3m 20s ago`.
+    Time,
     Bool,
     List,
     Object,
@@ -150,6 +155,8 @@ impl Column {
             (Kind::Error, Value::Null) => OK.to_owned(),
             (_, Value::Null) => return None,
             (Kind::Duration, v) => v.as_i64().map_or_else(|| cell(v), short_duration),
+            (Kind::Size, v) => v.as_i64().map_or_else(|| cell(v), kt_ops::words::size),
+            (Kind::Time, v) => v.as_i64().map_or_else(|| cell(v), |ms| age(ms, now_ms())),
             (_, Value::Array(items)) if items.iter().any(|item| !item.is_number()) => {
                 items.iter().map(cell).collect::<Vec<_>>().join(", ")
             }
@@ -181,6 +188,14 @@ pub const fn number(name: &'static str, meaning: &'static str) -> Column {
 
 pub const fn duration(name: &'static str, meaning: &'static str) -> Column {
     Column::new(name, Kind::Duration, meaning)
+}
+
+pub const fn size(name: &'static str, meaning: &'static str) -> Column {
+    Column::new(name, Kind::Size, meaning)
+}
+
+pub const fn time(name: &'static str, meaning: &'static str) -> Column {
+    Column::new(name, Kind::Time, meaning)
 }
 
 pub const fn boolean(name: &'static str, meaning: &'static str) -> Column {
@@ -222,7 +237,7 @@ impl Kind {
             Value::Null => true,
             _ if self == Self::Any => true,
             Value::String(_) => matches!(self, Self::Text | Self::Error),
-            Value::Number(_) => matches!(self, Self::Number | Self::Duration),
+            Value::Number(_) => matches!(self, Self::Number | Self::Duration | Self::Size | Self::Time),
             Value::Bool(_) => self == Self::Bool,
             Value::Array(_) => self == Self::List,
             Value::Object(_) => self == Self::Object,
@@ -233,7 +248,7 @@ impl Kind {
     pub fn json_name(self) -> &'static str {
         match self {
             Self::Text | Self::Error => "string",
-            Self::Number | Self::Duration => "number",
+            Self::Number | Self::Duration | Self::Size | Self::Time => "number",
             Self::Bool => "boolean",
             Self::List => "array",
             Self::Object => "object",
@@ -361,6 +376,18 @@ impl Sheet {
     pub fn move_above(&mut self, name: &str) {
         for column in self.columns.iter_mut().filter(|column| column.name == name) {
             column.place = Place::Above;
+        }
+    }
+
+    /// Makes a column the last one.
+    pub fn move_last(&mut self, name: &str) {
+        let Some(index) = self.columns.iter().position(|column| column.name == name) else {
+            return;
+        };
+
+        self.columns[index..].rotate_left(1);
+        for row in &mut self.rows {
+            row[index..].rotate_left(1);
         }
     }
 
@@ -690,6 +717,15 @@ fn failure(row: &[Value]) -> Option<String> {
     Some(format!("{}: {}", subject.join(" "), error.as_str()?))
 }
 
+/// A producer's clock may be ahead, so a time can lie in the future.
+fn age(time_ms: i64, now_ms: i64) -> String {
+    match now_ms.saturating_sub(time_ms) {
+        age_ms @ 1000.. => format!("{} ago", rough_duration(age_ms)),
+        age_ms @ ..=-1000 => format!("in {}", rough_duration(age_ms.saturating_neg())),
+        _ => "now".to_owned(),
+    }
+}
+
 fn cell(v: &Value) -> String {
     match v {
         Value::Null => String::new(),
@@ -725,6 +761,13 @@ mod tests {
         assert_eq!(shown(ERROR, Value::Null), "ok");
         assert_eq!(shown(text("c", ""), json!("a\u{1b}[2Jb")), "a [2Jb");
         assert_eq!(text("c", "").text(&Value::Null), None);
+    }
+
+    #[test]
+    fn a_time_is_shown_as_its_age() {
+        let ages = [10_000, 71_500, 200_000].map(|time_ms| age(time_ms, 72_000));
+
+        assert_eq!(ages, ["1m 2s ago", "now", "in 2m 8s"]);
     }
 
     #[test]

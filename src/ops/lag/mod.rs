@@ -39,7 +39,7 @@ pub use policy::{PerGroup, Policy};
 pub use report::{Group, Member, Partition, PartitionLag, Report, Topic};
 pub use survey::metadata;
 pub use survey::of_topics;
-pub(crate) use survey::why;
+pub(crate) use survey::{offsets_of_topics, why};
 pub use tracker::{Options, Tracker};
 pub use verdict::{Commit, Rules, Verdict};
 pub use visibility::Visibility;

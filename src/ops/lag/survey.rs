@@ -51,6 +51,15 @@ pub async fn of_topics(admin: &Admin, topics: BTreeSet<String>) -> Result<Report
     Ok(report)
 }
 
+/// The partitions of these topics with their offsets, and no groups.
+pub(crate) async fn offsets_of_topics(admin: &Admin, topics: &BTreeSet<String>) -> Result<Report, ApiError> {
+    let (mut report, _) = with_topics(admin, Some(topics)).await?;
+    report.topics.retain(|topic| topics.contains(&*topic.name));
+
+    add_offsets(admin, None, &mut report).await;
+    Ok(report)
+}
+
 /// The brokers, and those of these topics that exist. `None` stands for all topics. The [`Identity`] has the
 /// cluster id and the topic ids.
 ///

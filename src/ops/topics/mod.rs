@@ -6,9 +6,11 @@ mod create;
 pub(crate) mod creation;
 mod delete;
 pub mod description;
+pub mod details;
 mod existing;
 mod filter;
 pub(crate) mod internal;
+mod patterns;
 mod purge;
 mod selection;
 
@@ -16,5 +18,6 @@ pub use self::alter::{AlterTopics, AlteredTopics, Growth, TopicChanges};
 pub use self::create::{Assignment, CreateTopics, Existing};
 pub use self::delete::{DeleteTopics, TopicDeletion};
 pub use self::filter::TopicFilter;
+pub use self::patterns::{Usage, expand_patterns, is_pattern};
 pub use self::purge::PurgeTopics;
 pub use self::selection::{Selection, Term, Topics};

@@ -18,13 +18,14 @@ use kt_java::hash::{hash_map_order, hash_map_order_with_capacity};
 use kt_java::lang::parse_int;
 use kt_java::output::Older;
 use kt_ops::rows;
-use kt_ops::topics::Selection;
 use kt_ops::topics::description::{Topic, visible_reassignments};
+use kt_ops::topics::{Selection, details};
 use kt_ops::visible::Visible;
+use serde_json::Value;
 use uuid::Uuid;
 
+use super::Request;
 use super::names::TopicNames;
-use super::{Request, details};
 use crate::front::Terminal;
 
 pub(super) static COMMAND: Command = Command {
@@ -148,6 +149,25 @@ pub(crate) static PARTITIONS: Shape = Shape {
         table::list("last_known_elr", "last known eligible leader replicas"),
         table::list("adding_replicas", "replicas that a reassignment adds").headed("ADDING"),
         table::list("removing_replicas", "replicas that it removes").headed("REMOVING"),
+        table::number(
+            "start_offset",
+            "its first offset; this and the next fields are null if an option selects partitions by state",
+        ),
+        table::number(
+            "end_offset",
+            "the offset after its last record, null if it cannot be read",
+        ),
+        table::number("topic_records", "end offsets minus start offsets in the whole topic")
+            .headed("RECORDS")
+            .above(),
+        table::time(
+            "topic_last_write_ms",
+            "largest timestamp of the topic's records, null if it is empty or that is unknown",
+        )
+        .headed("LAST-WRITE")
+        .above(),
+        table::list("groups", "groups with an offset or an assignment in the topic").above(),
+        table::boolean("has_all_groups", "false if that list may be incomplete"),
     ],
 };
 
@@ -227,13 +247,13 @@ pub(super) async fn run(ui: &mut Ui, admin: &Admin, request: DescribeTopics) -> 
         }
     };
 
-    let mut sheet = Sheet::new(if view.with_overrides { &OVERRIDES } else { &PARTITIONS });
-    sheet.say_if_empty(if descriptions.is_empty() {
+    let if_empty = if descriptions.is_empty() {
         "There is no topic to describe.".to_owned()
     } else {
         view.no_match()
-    });
+    };
 
+    let mut rows = Vec::new();
     for (description, (_, configs)) in descriptions.into_iter().zip(configs) {
         let configs = configs.map_err(|e| {
             ui.worded(
@@ -250,18 +270,55 @@ pub(super) async fn run(ui: &mut Ui, admin: &Admin, request: DescribeTopics) -> 
         let partitions = shown_partitions(&topic, &view, &live_brokers)?;
         match ui.format() {
             Format::Kafka => print_topic(ui.out(), &topic, &view, &partitions)?,
-            _ => add_rows(&mut sheet, &topic, &view, &partitions),
+            _ => add_rows(&mut rows, &topic, &view, &partitions),
         }
     }
 
-    if ui.shows_tables() && view.shows_topics() && !view.with_overrides {
-        let names = resources.into_iter().map(|topic| topic.name).collect();
-        details::add_to_partitions(&mut sheet, admin, names).await;
+    if ui.format() == Format::Kafka {
+        return Ok(());
     }
-    match ui.format() {
-        Format::Kafka => Ok(()),
-        _ => Ok(sheet.print(ui)?),
+
+    let mut sheet = if view.with_overrides {
+        Sheet::of(&OVERRIDES, rows)
+    } else {
+        // A search for unhealthy partitions must not wait for the brokers that have made them so.
+        if view.shows_topics() {
+            details::add_to_partitions(admin, &mut rows).await;
+        }
+        sheet_of_partitions(ui, rows)
+    };
+
+    sheet.say_if_empty(if_empty);
+    sheet.print(ui)
+}
+
+/// The fields that a row lacks are null.
+fn sheet_of_partitions(ui: &Ui, rows: Vec<Value>) -> Sheet {
+    let is_table = ui.format() == Format::Table;
+    let mut sheet = Sheet::new(&PARTITIONS);
+
+    for mut row in rows {
+        let may_lack_groups = row["has_all_groups"] == false;
+        if is_table
+            && may_lack_groups
+            && let Some(groups) = row["groups"].as_array_mut()
+        {
+            groups.push("(the list may be incomplete)".into());
+        }
+
+        sheet.push(
+            PARTITIONS
+                .columns
+                .iter()
+                .map(|column| row[column.name].take())
+                .collect(),
+        );
     }
+
+    if is_table {
+        sheet.remove_column("has_all_groups");
+    }
+    sheet
 }
 
 async fn describe_by_id(
@@ -426,12 +483,12 @@ fn joined(ids: &[i32]) -> String {
     ids.iter().map(i32::to_string).collect::<Vec<_>>().join(",")
 }
 
-fn add_rows(sheet: &mut Sheet, topic: &Topic, view: &View, partitions: &[&TopicPartitionInfo]) {
+fn add_rows(all: &mut Vec<Value>, topic: &Topic, view: &View, partitions: &[&TopicPartitionInfo]) {
     if view.with_overrides && is_topic_shown(topic, view) {
-        sheet.push(table::values(rows::topic(topic)));
+        all.push(rows::topic(topic));
     }
 
     for partition in partitions {
-        sheet.push(table::values(rows::partition(topic, partition)));
+        all.push(rows::partition(topic, partition));
     }
 }

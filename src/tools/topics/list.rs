@@ -1,6 +1,6 @@
 //! `kt topics list`
 //!
-//! Prints the names of topics.
+//! Prints the names of topics. All formats but Kafka's text also have their figures.
 
 use kt_client::admin::Admin;
 use kt_formats::boxed;
@@ -9,10 +9,10 @@ use kt_frame::definition::{Command, Verb};
 use kt_frame::ui::Format;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliResult, Ui};
-use kt_ops::topics::{Selection, Term, Topics};
+use kt_ops::topics::{Selection, Term, Topics, details};
 
+use super::Request;
 use super::names::TopicNames;
-use super::{Request, details};
 use crate::front::failure;
 
 pub(super) static COMMAND: Command = Command {
@@ -62,7 +62,25 @@ impl Verb for Args {
 
 pub(crate) static TOPICS: Shape = Shape {
     action: "--list",
-    columns: &[table::text("topic", "name of the topic")],
+    columns: &[
+        table::text("topic", "name of the topic"),
+        table::number("partition_count", "number of partitions").headed("PARTITIONS"),
+        table::number("replication_factor", "replicas of its first partition").headed("REPLICAS"),
+        table::number("records", "end offsets minus start offsets, null if any is unknown"),
+        table::size("size_bytes", "size of one replica of each partition, null if unknown").headed("SIZE"),
+        table::time(
+            "last_write_ms",
+            "largest timestamp of its records, null if it is empty or that is unknown",
+        )
+        .headed("LAST-WRITE"),
+        table::text(
+            "retention",
+            "the next three fields in words, null if they cannot be read",
+        ),
+        table::text("cleanup_policy", "the cleanup.policy in effect"),
+        table::number("retention_ms", "the retention.ms in effect, -1 for no limit"),
+        table::number("retention_bytes", "the retention.bytes in effect, -1 for no limit"),
+    ],
 };
 
 pub(crate) struct ListTopics {
@@ -86,16 +104,17 @@ pub(super) async fn run(ui: &mut Ui, admin: &Admin, request: &ListTopics) -> Cli
         return Ok(writeln!(ui.out(), "{}", names.join("\n"))?);
     }
 
-    let mut sheet = Sheet::new(&TOPICS);
+    let mut sheet = Sheet::of(&TOPICS, details::listing(admin, &names).await);
     sheet.say_if_empty(match request.selection.topics {
         Topics::All => "There is no topic that you are authorized to describe.",
         _ => "No topic matches. A pattern must match the whole name.",
     });
-    for name in &names {
-        sheet.push(vec![name.as_str().into()]);
-    }
-    if ui.shows_tables() && !names.is_empty() {
-        details::add_to_list(&mut sheet, admin, &names).await;
+
+    // The column `retention` says the same in less room.
+    if ui.format() == Format::Table {
+        for name in ["cleanup_policy", "retention_ms", "retention_bytes"] {
+            sheet.remove_column(name);
+        }
     }
     sheet.print(ui)
 }

@@ -7,7 +7,6 @@ pub(crate) mod assignment;
 pub(crate) mod create;
 pub(crate) mod delete;
 pub(crate) mod describe;
-mod details;
 pub(crate) mod growth;
 pub(crate) mod list;
 mod names;

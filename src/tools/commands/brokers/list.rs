@@ -6,10 +6,10 @@ use clap::ArgGroup;
 use kt_client::admin::Admin;
 use kt_frame::cluster::{Access, Session};
 use kt_frame::definition::{Command, Verb};
-use kt_frame::ui::table::{self, Shape, Sheet};
+use kt_frame::ui::table::{self, Column, Shape, Sheet};
 use kt_frame::{CliResult, Ui};
 use kt_ops::health;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::ids::{BrokerArgs, IDS};
 use super::load_columns;
@@ -27,8 +27,13 @@ pub(super) static COMMAND: Command = Command {
 
 static BROKERS: Shape = Shape {
     action: "--list",
-    columns: &[ID, HOST, PORT, RACK, LEADERS, REPLICAS],
+    columns: &[ID, HOST, PORT, RACK, LEADERS, REPLICAS, STATE],
 };
+
+const STATE: Column = table::text(
+    "state",
+    "cordoned if the broker is known to be, else null; always the last field",
+);
 
 #[derive(clap::Args)]
 #[command(group = ArgGroup::new(IDS).multiple(true))]
@@ -49,23 +54,24 @@ impl Verb for Args {
         let target = session.choose(ui)?.open_for_admin(ui, session, Access::Read)?;
         let admin = target.admin(ui).await?;
 
-        let brokers = rows::read(ui, &admin, &ids).await?;
+        let mut brokers = rows::read(ui, &admin, &ids).await?;
+        add_states(&admin, &brokers.ids, &mut brokers.rows).await;
+
         let mut sheet = Sheet::of(&BROKERS, brokers.rows);
-        if ui.shows_tables() {
-            add_cordons(&admin, &brokers.ids, &mut sheet).await;
-        }
         load_columns::add(ui, &admin, &target.connect.props, &brokers.ids, &mut sheet).await?;
 
+        // Scripts read CSV by position, so the columns of the load keep their places.
+        sheet.move_last(STATE.name);
         sheet.print(ui)
     }
 }
 
-/// A table omits the column if no broker is known to be cordoned.
-async fn add_cordons(admin: &Admin, ids: &[i32], sheet: &mut Sheet) {
+async fn add_states(admin: &Admin, ids: &[i32], rows: &mut [Value]) {
     let quick_admin = admin.with_timeout(health::answer_limit(admin)).once();
     let cordoned = quick_admin.cordoned_brokers(ids).await;
 
-    sheet.add_column(table::text("state", ""), |row| {
-        json!(cordoned.iter().any(|id| row["id"] == *id).then_some("cordoned"))
-    });
+    for row in rows {
+        let is_cordoned = cordoned.iter().any(|id| row["id"] == *id);
+        row[STATE.name] = json!(is_cordoned.then_some("cordoned"));
+    }
 }

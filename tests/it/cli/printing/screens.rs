@@ -1,5 +1,6 @@
 //! The screens of the main tools in a terminal of 80 columns. `KT_MANUAL_REFRESH=1` writes them to the snapshot.
 
+use std::collections::BTreeSet;
 use std::fs;
 
 use chrono::{TimeDelta, Utc};
@@ -57,6 +58,102 @@ fn real_names_and_large_offsets_are_as_in_the_snapshot() {
 }
 
 #[test]
+fn scripts_get_the_figures_of_the_screen() {
+    let (user, _broker) = User::with_broker("--topic orders:13");
+    user.succeed("seq 4711 | kt produce orders -p 0 && kt groups reset billing -t orders --to-offset 3 --execute");
+
+    let words = |text: &str| -> BTreeSet<String> {
+        let words = text.split(|letter: char| !letter.is_ascii_alphanumeric() && letter != '-');
+        words.map(str::to_owned).collect()
+    };
+    // Sizes and times have units on the screen.
+    let with_unit = Regex::new(r"[\d.]+ [KM]?i?B|total lag: \d+").unwrap();
+
+    for line in [
+        "topics list orders",
+        "topics describe orders",
+        "topics describe orders --topics-with-overrides",
+        "configs describe --entity-type topics",
+        "groups list",
+        "groups describe billing",
+        "groups describe billing --state",
+        "groups reset billing --to-latest",
+        "delete-records orders --before-offset -1 --dry-run",
+        "brokers list",
+    ] {
+        let shown = screen(
+            user.command(&format!("NO_COLOR=1 kt {line} 2> /dev/null")),
+            (200, 1000),
+            StartedBy::Script,
+        );
+        let shown = words(&with_unit.replace_all(&shown, ""));
+
+        for format in ["table", "json", "csv"] {
+            let printed = words(&user.succeed(&format!("kt {line} -o {format}")));
+
+            for word in shown.difference(&printed) {
+                let is_figure = word.parse::<i64>().is_ok();
+                let is_heading =
+                    word.len() > 2 && word.chars().all(|letter| letter.is_ascii_uppercase() || letter == '-');
+
+                assert!(
+                    !is_figure && !(is_heading && format == "table"),
+                    "{line} -o {format}: {word}"
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn topics_have_their_records_and_their_last_write() {
+    let (user, _broker) = User::with_broker("--topic orders:2:1:retention.ms=-1 --topic unused:1");
+    let records = [
+        (0, 1_700_000_000_000_i64),
+        (1, 1_700_000_009_000),
+        (1, 1_700_000_005_000),
+    ];
+    let lines =
+        records.map(|(partition, time)| json!({"value": "v", "partition": partition, "timestamp": time}).to_string());
+    user.write("records", lines.join("\n"));
+    user.succeed(
+        "kt produce orders --input-format jsonl < records && kt groups reset g -t orders --to-latest --execute",
+    );
+
+    assert_eq!(
+        user.succeed(
+            "kt topics list orders unused --jq '.[] | [.partition_count, .records, .last_write_ms, .retention_ms]'"
+        ),
+        "[2,3,1700000009000,-1]\n[1,0,null,604800000]\n"
+    );
+    assert_eq!(
+        user.succeed(
+            "kt topics describe orders --jq '.[] | [.end_offset, .topic_records, .topic_last_write_ms, .groups]'"
+        ),
+        "[1,3,1700000009000,[\"g\"]]\n[2,3,1700000009000,[\"g\"]]\n"
+    );
+}
+
+#[test]
+fn a_group_has_a_total_lag_although_a_partition_lacks_a_commit() {
+    const CLIENT_ID: &str = "invoice-writer-in-eu-west-1";
+
+    let (user, _broker) = User::with_broker("--topic orders:2");
+    user.succeed("seq 7 | kt produce orders -p 0 && kt groups reset g -t orders:0 --to-offset 2 --execute");
+    let mut consumer = user.start(&format!(
+        "kt console-consumer orders -g g -X enable.auto.commit=false -X client.id={CLIENT_ID} >&2"
+    ));
+    consumer.wait_for("7");
+
+    let shown = on_terminal(&user, "NO_COLOR=1 kt groups describe g");
+    assert_eq!(shown.matches(CLIENT_ID).count(), 2, "{shown}");
+    assert!(
+        shown.ends_with("total lag: 5, without 1 partition whose lag is unknown\n"),
+        "{shown}"
+    );
+}
+
+#[test]
 fn a_group_without_commits_has_its_columns() {
     let (user, _broker) = User::with_broker("--topic orders:1");
     user.succeed("echo first | kt produce orders");
@@ -81,6 +178,7 @@ fn a_running_group_has_one_row_for_each_partition_in_order() {
     let rows: Vec<Vec<_>> = table
         .lines()
         .skip(1)
+        .take_while(|row| !row.starts_with("total lag"))
         .map(|row| row.split_whitespace().collect())
         .collect();
 
