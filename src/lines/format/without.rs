@@ -73,6 +73,10 @@ impl Writer {
         true
     }
 
+    pub(crate) fn keeps_text(&self) -> bool {
+        true
+    }
+
     pub(crate) fn adds_headers(&self) -> bool {
         false
     }

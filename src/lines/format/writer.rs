@@ -174,6 +174,11 @@ impl Writer {
         matches!((&self.key.codec, &self.value.codec), (Codec::Text, Codec::Text))
     }
 
+    /// Whether a line of an import that names no format, and has no schema id, is written as it is.
+    pub(crate) fn keeps_text(&self) -> bool {
+        self.is_passthrough() && self.key.missing_schema.is_none() && self.value.missing_schema.is_none()
+    }
+
     pub(crate) fn adds_headers(&self) -> bool {
         [&self.key, &self.value]
             .iter()

@@ -116,11 +116,15 @@ impl Input {
     /// Reads on a separate thread, because reading from a terminal cannot be interrupted. Sends the lines that have
     /// arrived together, and never holds one back to wait for more.
     pub fn spawn(mut self, parser: Arc<Parser>, mut spool: Option<Spool>) -> Blocks {
-        let threads = if parser.is_plain() {
-            1
-        } else {
+        let threads = if parser.needs_threads() {
             std::thread::available_parallelism().map_or(1, usize::from)
+        } else {
+            1
         };
+        if threads > 1 {
+            self.source.leave_rows_unread();
+        }
+
         let (sender, queue) = mpsc::channel(threads.clamp(*QUEUED_BLOCKS.start(), *QUEUED_BLOCKS.end()));
         let blocks = Blocks {
             queue,
@@ -151,7 +155,7 @@ impl Input {
                 let bytes_read = self.source.bytes_read();
                 let notes = self.source.take_notes();
                 let has_notes = !notes.warnings.is_empty() || notes.header_doubt.is_some();
-                let parse = move || Ok((parser.parse_piece(first, piece).with_notes(first, notes), bytes_read));
+                let parse = move || Ok((parser.parse_with_notes(first, piece, notes), bytes_read));
                 let parsing = || match threads {
                     1 => std::future::ready(parse()).boxed(),
                     _ => runtime

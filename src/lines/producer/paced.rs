@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use kt_formats::text::Block;
 
-use super::source::{Piece, Source};
+use super::source::{Notes, Piece, Source};
 use super::{Error, Spool};
 
 /// How much lost time is made up for. After a longer pause in the input, a burst would exceed the rate.
@@ -18,6 +18,8 @@ pub(super) struct Paced {
     /// The lines that have been read, and the error after them.
     waiting: VecDeque<String>,
     error: Option<Error>,
+    /// Those of the waiting lines, and of the ones that were passed on last.
+    notes: Notes,
 }
 
 impl Paced {
@@ -28,6 +30,7 @@ impl Paced {
             next_due: None,
             waiting: VecDeque::new(),
             error: None,
+            notes: Notes::default(),
         }
     }
 
@@ -53,6 +56,7 @@ impl Source for Paced {
                 (Piece::Lines(block), error) => {
                     self.waiting.extend(block.lines().map(str::to_owned));
                     self.error = error;
+                    self.notes = self.source.take_notes();
                 }
                 value => {
                     self.await_turn(1);
@@ -71,6 +75,14 @@ impl Source for Paced {
 
     fn bytes_read(&self) -> u64 {
         self.source.bytes_read()
+    }
+
+    fn take_notes(&mut self) -> Notes {
+        let mut notes = std::mem::take(&mut self.notes);
+        let passed = notes.line_numbers.len().saturating_sub(self.waiting.len());
+
+        self.notes.line_numbers = notes.line_numbers.split_off(passed);
+        notes
     }
 
     fn finish(self: Box<Self>, mut spool: Spool) {

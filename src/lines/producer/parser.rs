@@ -1,14 +1,17 @@
 //! Turns lines into records, as the options say.
 
 use kt_formats::text::Block;
+use kt_ops::records::decode::plausible_schema_id;
 use kt_ops::records::path::Part;
 use serde_json::Value;
 
 use super::hints;
 use super::key_field::KeyField;
 use super::reader::{Headers, LineReader, Record};
+use super::records::Details;
 pub(super) use super::records::Records;
-use super::source::{Piece, Splitting};
+use super::source::{Notes, Piece, Splitting};
+use crate::exported;
 use crate::format::Writer;
 use crate::json_line::Object;
 use crate::json_record::{self, JsonRecord};
@@ -83,9 +86,7 @@ impl Parser {
     fn complete(&self, mut parsed: JsonRecord) -> Result<JsonRecord, String> {
         let record = &mut parsed.record;
         let fixed = &self.fixed;
-        if !self.keeps_partitions() {
-            record.partition = fixed.partition;
-        }
+        record.partition = self.partition_for(record.partition);
         record.timestamp = fixed.timestamp.or(record.timestamp);
 
         if let Some(field) = &fixed.key_field {
@@ -114,13 +115,29 @@ impl Parser {
         !self.sets_timestamps() && !has_headers
     }
 
-    /// Whether lines are only split, which is not worth another thread.
-    pub(super) fn is_plain(&self) -> bool {
+    /// Whether parsing takes long enough to be worth other threads.
+    pub(super) fn needs_threads(&self) -> bool {
+        !self.is_plain() || matches!(self.splitting, Splitting::Csv(_))
+    }
+
+    /// Whether lines are only split.
+    fn is_plain(&self) -> bool {
         self.has_only_pairs() && self.writer.is_passthrough() && self.fixed.key_field.is_none()
     }
 
     /// `first` is the number of the piece's first line.
-    pub(super) fn parse_piece(&self, first: u64, piece: Piece) -> Records {
+    pub(super) fn parse_with_notes(&self, first: u64, mut piece: Piece, mut notes: Notes) -> Records {
+        let mut wrong_row = None;
+        if let (Some(rows), Piece::Lines(block)) = (notes.unread_rows.take(), &mut piece) {
+            wrong_row = rows.read(block, &mut notes.line_numbers).err();
+        }
+
+        let mut records = self.parse_piece(first, piece).with_notes(first, notes);
+        records.wrong = records.wrong.take().or(wrong_row);
+        records
+    }
+
+    fn parse_piece(&self, first: u64, piece: Piece) -> Records {
         let mut harm = None;
         let mut is_export = false;
         let mut source_topic = None;
@@ -215,8 +232,11 @@ impl Parser {
             self.writer.warn_once(hints::BLANK_LINE);
         }
 
+        let keeps_exported = self.keeps_exported();
         for (number, line) in (first..).zip(block.lines()) {
-            let added = if has_coded_bytes && self.has_unclear_null(number, line) {
+            let added = if keeps_exported && self.add_exported(line, &mut records) {
+                Ok(())
+            } else if has_coded_bytes && self.has_unclear_null(number, line) {
                 Err(hints::NULL.to_owned())
             } else if has_only_pairs {
                 self.add_pair(number, line, &mut records)
@@ -232,6 +252,43 @@ impl Parser {
             records.lines.resize(records.places.len(), number);
         }
         records
+    }
+
+    /// Whether the key, value and headers of an exported record are sent as they are.
+    fn keeps_exported(&self) -> bool {
+        let fixed = &self.fixed;
+        let replaces_parts = fixed.key.is_some() || fixed.key_field.is_some() || !fixed.headers.is_empty();
+
+        self.is_json && !replaces_parts && self.writer.keeps_text()
+    }
+
+    /// Adds the usual line of an export without an allocation. Returns false for any other line.
+    fn add_exported(&self, line: &str, records: &mut Records) -> bool {
+        let start = records.bytes.len();
+        let read = exported::append(line, &mut records.bytes);
+
+        // The writer has to check a schema id.
+        let has_id = |place: &std::ops::Range<usize>| plausible_schema_id(&records.bytes[place.clone()]).is_some();
+        let Some(read) = read.filter(|read| !read.key.iter().chain(&read.value).any(has_id)) else {
+            records.bytes.truncate(start);
+            return false;
+        };
+
+        records.places.push([read.key, read.value]);
+        records.details.push(Details {
+            partition: self.partition_for(Some(read.partition)),
+            timestamp: self.fixed.timestamp.or(Some(read.timestamp)),
+            headers: read.headers,
+        });
+        true
+    }
+
+    fn partition_for(&self, named: Option<i32>) -> Option<i32> {
+        if self.keeps_partitions() {
+            named
+        } else {
+            self.fixed.partition
+        }
     }
 
     fn add_record(&self, number: u64, line: &str, records: &mut Records) -> Result<(), String> {

@@ -5,7 +5,7 @@ use std::io::{self, Read};
 use kt_formats::text::{Block, Lines};
 use memchr::memmem;
 
-use super::csv::{Csv, CsvError, Rows};
+use super::csv::{Csv, CsvError, Rows, UnreadRows};
 use super::documents::Documents;
 use super::{Error, Spool};
 
@@ -64,6 +64,8 @@ pub struct Notes {
     pub line_numbers: Vec<u64>,
     pub warnings: Vec<String>,
     pub header_doubt: Option<HeaderDoubt>,
+    /// They follow the lines of the piece.
+    pub(super) unread_rows: Option<UnreadRows>,
 }
 
 pub trait Source: Send {
@@ -76,6 +78,9 @@ pub trait Source: Send {
     fn take_notes(&mut self) -> Notes {
         Notes::default()
     }
+
+    /// Lets the source pass most rows of CSV on in its notes, for other threads to read.
+    fn leave_rows_unread(&mut self) {}
 
     /// Copies what the run has not read. Only lines can be saved.
     fn finish(self: Box<Self>, _spool: Spool) {}
@@ -197,6 +202,9 @@ pub(super) trait Splitter: Send {
         Notes::default()
     }
 
+    /// See [`Source::leave_rows_unread`].
+    fn leave_rows_unread(&mut self) {}
+
     /// Adds its place in the input to an error in the record with this number.
     fn locate(&self, number: u64, why: SplitError) -> Error {
         Error::Unsplittable { number, why }
@@ -252,6 +260,10 @@ impl Source for BySplitter {
 
     fn take_notes(&mut self) -> Notes {
         self.splitter.take_notes()
+    }
+
+    fn leave_rows_unread(&mut self) {
+        self.splitter.leave_rows_unread();
     }
 }
 
@@ -358,6 +370,51 @@ mod tests {
             "id\tnote\r007\t\"a,;\"\"b\"\"\"\r2\t\r",
         ] {
             assert_eq!(split(&Splitting::Csv(Csv::default()), input), expected, "{input:?}");
+        }
+    }
+
+    /// Each record with its line, and then any error. The input arrives in pieces of `size` bytes.
+    fn numbered_rows(input: &str, size: usize, leaves_rows: bool) -> Vec<String> {
+        let mut rows = Rows::new(Csv::default());
+        if leaves_rows {
+            rows.leave_rows_unread();
+        }
+
+        let mut all = Vec::new();
+        for chunk in input.as_bytes().chunks(size) {
+            let mut block = Block::default();
+            let fed = rows.feed(chunk, &mut block);
+            let mut error = fed.err().map(|why| rows.locate(0, why).to_string());
+
+            let mut notes = rows.take_notes();
+            if let Some(unread) = notes.unread_rows
+                && let Err((number, why)) = unread.read(&mut block, &mut notes.line_numbers)
+            {
+                error = Some(format!("line {number}: {why}"));
+            }
+
+            let numbered = notes.line_numbers.iter().zip(block.lines());
+            all.extend(numbered.map(|(number, line)| format!("{number} {line}")));
+            if let Some(error) = error {
+                all.push(error);
+                break;
+            }
+        }
+        all
+    }
+
+    #[test]
+    fn rows_are_the_same_whichever_thread_reads_them() {
+        let rows = "1,a\n2,\"b\n\n3,\"\"c\"\n\n4,5\" disk\r\n\u{feff}5,e\r6,f\r\nid,note\n7,g\n".repeat(3);
+
+        for end in ["8,h\n", "8\n9,i\n10,j\n", "8,\"h\"x\n9,i\n"] {
+            let input = format!("id,note\n{rows}{end}");
+            let expected = numbered_rows(&input, 1, false);
+            assert_eq!(expected.len(), 19);
+
+            for size in 1..input.len() {
+                assert_eq!(numbered_rows(&input, size, true), expected, "{size}");
+            }
         }
     }
 

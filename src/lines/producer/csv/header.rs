@@ -8,7 +8,7 @@ use super::{Csv, CsvError, KEY_END};
 use crate::producer::hints;
 use crate::producer::source::HeaderDoubt;
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Column {
     /// Empty for the columns without content that spreadsheets add at the end.
     name: String,
@@ -23,7 +23,7 @@ struct Column {
     is_in_value: bool,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Header {
     columns: Vec<Column>,
     /// Whether the file has semicolons, and the user has not said so.
@@ -116,6 +116,13 @@ impl Header {
 
         let cell = names().find(|name| looks_like_data(name))?;
         Some(HeaderDoubt::Data(cell.to_owned()))
+    }
+
+    /// Whether a later row can still cause a warning.
+    pub fn may_warn(&self) -> bool {
+        let mut columns = self.columns.iter();
+
+        columns.any(|column| matches!(column.cell_type, CellType::Timestamp { .. }) && !column.has_warned_of_unit)
     }
 
     pub fn has_one_column(&self) -> bool {

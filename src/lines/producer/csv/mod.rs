@@ -8,6 +8,7 @@ mod head;
 mod header;
 mod quotes;
 mod times;
+mod unread;
 
 use csv_core::ReadRecordResult;
 use kt_client::props::Properties;
@@ -18,6 +19,7 @@ use self::head::Head;
 pub use self::head::Layout;
 use self::header::Header;
 use self::quotes::Quotes;
+pub(super) use self::unread::UnreadRows;
 use super::Error;
 use super::source::{Notes, SplitError, Splitter, as_text};
 
@@ -125,10 +127,11 @@ pub(super) struct Rows {
     line: Vec<u8>,
     lines: LineCounter,
     notes: Notes,
+    leaves_rows_unread: bool,
 }
 
 /// Counts lines that end with `\n`, `\r\n` or `\r`.
-#[derive(Default)]
+#[derive(Clone, Copy, Debug, Default)]
 struct LineCounter {
     ended: u64,
     is_after_return: bool,
@@ -175,6 +178,7 @@ impl Rows {
             line: Vec::new(),
             lines: LineCounter::default(),
             notes: Notes::default(),
+            leaves_rows_unread: false,
         }
     }
 
@@ -283,6 +287,9 @@ impl Rows {
 impl Splitter for Rows {
     fn feed(&mut self, bytes: &[u8], block: &mut Block) -> Result<(), SplitError> {
         let Some(head) = &mut self.head else {
+            if self.leaves_rows_unread && self.quotes_with_blanks.is_none() {
+                return self.read_ends(bytes, block);
+            }
             return self.read_without_blanks(bytes, block);
         };
 
@@ -303,6 +310,10 @@ impl Splitter for Rows {
 
     fn take_notes(&mut self) -> Notes {
         std::mem::take(&mut self.notes)
+    }
+
+    fn leave_rows_unread(&mut self) {
+        self.leaves_rows_unread = true;
     }
 
     fn locate(&self, _: u64, why: SplitError) -> Error {
