@@ -147,6 +147,12 @@ impl Tuning {
         let engine = if self.profile == Profile::RealNetworks || settings.holds_back {
             refuse_lz4_level(props)?;
             Engine::own(props, given, &settings.topic, settings.holds_back)
+        } else if self.profile == Profile::Bulk && uses_gzip(props) && refuse_unsupported(given).is_ok() {
+            // librdkafka compresses on one thread for each broker, and gzip is too slow for that.
+            let mut given = given.clone();
+            given.set_default("retries", defaults::RETRIES);
+
+            Engine::own(props, &given, &settings.topic, settings.holds_back)
         } else {
             let spreads_keyless = self.profile != Profile::Kafka || settings.may_batch_like_java;
             Engine::on_librdkafka(props, spreads_keyless)
@@ -233,6 +239,10 @@ fn refuse_unsupported(given: &Properties) -> CliResult {
         }
     }
     Ok(())
+}
+
+fn uses_gzip(props: &Properties) -> bool {
+    props.get("compression.type").map(str::trim) == Some("gzip")
 }
 
 /// Returns the value of a property, unless that is its default.
