@@ -70,15 +70,6 @@ impl Target {
         }
     }
 
-    /// Whether one of the topic's last records is known to have a key.
-    pub(crate) async fn shows_keys(&mut self) -> bool {
-        let records = self.last_records().await.unwrap_or_default();
-
-        records
-            .iter()
-            .any(|record| record.with(|record| record.received.key.is_some()))
-    }
-
     /// Reads the oldest and the newest records of the partitions, and returns what `inspect` makes of those that have
     /// arrived within `limit`. Unlike the last records alone, they also show what other writes have buried.
     pub async fn sample_ends<T>(

@@ -133,6 +133,9 @@ pub(super) async fn propose(visit: &Visit) -> Result<Proposal, Failure> {
     harms::check_min_isr(&admin, moves, visit.consent())
         .await
         .map_err(refused)?;
+    harms::check_racks(&admin, moves, visit.consent())
+        .await
+        .map_err(refused)?;
 
     Ok(Proposal {
         title: "Move partitions".to_owned(),

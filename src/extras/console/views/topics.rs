@@ -4,8 +4,8 @@ use std::collections::HashMap;
 
 use kt_ops::lag::Topic;
 use kt_ops::operations::Command;
+use kt_ops::topics::details;
 use maud::{Markup, html};
-use serde_json::json;
 
 use crate::page::{Failure, Page};
 use crate::parts::list::{self, Column};
@@ -85,12 +85,17 @@ pub async fn page(visit: &Visit) -> Result<Page, Failure> {
         @if visit.may_open("topics/unused") { a.button href=(visit.url("topics/unused", &[])) { "Unused topics" } }
         (form::link(visit, visit.url("topics/create", &[]), "primary", "Create a topic"))
     };
+
+    let mut listing = Vec::new();
+    if visit.wants_json() && !topics.is_empty() {
+        let names: Vec<_> = topics.iter().map(|topic| topic.name.to_string()).collect();
+        listing = details::listing(&visit.cluster.admin().await?, &names).await;
+    }
+
     Ok(Page::new("Topics", body)
         .actions(actions)
         .command(visit.here(Command::new("topics list")))
-        .json(visit, || {
-            topics.iter().map(|topic| json!({"topic": &*topic.name})).collect()
-        })
+        .json(visit, || listing.into())
         .every(if seen.status.is_some() { 2000 } else { 500 }))
 }
 

@@ -13,6 +13,7 @@ use kt_ops::lag::{self, Report};
 use kt_ops::operations::Command;
 use kt_ops::rows;
 use kt_ops::topics::description::Topic;
+use kt_ops::topics::details;
 use maud::{Markup, html};
 
 use crate::cache::Cache;
@@ -106,12 +107,18 @@ pub async fn page(visit: &Visit, tab: Tab) -> Result<Page, Failure> {
         (form::button(visit, "topic/delete", &[("topic", &name)], "danger", html! { "Delete" }))
     };
 
-    let all = &topic.description.partitions;
+    let mut partitions = Vec::new();
+    if visit.wants_json() {
+        let all = topic.description.partitions.iter();
+        partitions.extend(all.map(|partition| rows::partition(&topic, partition)));
+        details::add_to_partitions(&visit.cluster.admin().await?, &mut partitions).await;
+    }
+
     Ok(Page::new(name, body)
         .below("Topics", visit.url("topics", &[]))
         .actions(actions)
         .command(visit.here(Command::new("topics describe").word(name)))
-        .json(visit, || all.iter().map(|p| rows::partition(&topic, p)).collect())
+        .json(visit, || partitions.into())
         .live())
 }
 
