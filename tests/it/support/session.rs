@@ -6,7 +6,7 @@ use std::os::fd::{AsRawFd, FromRawFd, OwnedFd};
 use std::os::unix::process::CommandExt;
 use std::process::{Child, Command};
 use std::sync::mpsc::{Receiver, channel};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use super::wait_until;
 
@@ -74,14 +74,19 @@ impl Session {
 
     /// Waits until the command has written this text. Returns what it wrote before.
     pub fn wait_for(&mut self, text: &str) -> String {
+        // A command that redraws its screen never falls silent.
+        let deadline = Instant::now() + LIMIT;
+
         loop {
             if let Some((before, after)) = self.unread.split_once(text) {
                 let before = before.to_owned();
                 self.unread = after.to_owned();
                 return before;
             }
-            let bytes = self.output.recv_timeout(LIMIT);
-            let bytes = bytes.unwrap_or_else(|_| panic!("no {text:?} in {:?}", self.unread));
+
+            let time_left = deadline.checked_duration_since(Instant::now());
+            let bytes = time_left.and_then(|time_left| self.output.recv_timeout(time_left).ok());
+            let bytes = bytes.unwrap_or_else(|| panic!("no {text:?} in {:?}", self.unread));
             self.unread += &String::from_utf8_lossy(&bytes);
         }
     }
