@@ -115,14 +115,25 @@ exec '{TOOLS}/bin/python' -m ziglang {words} "$@"
     return {
         "HOST_CC": "cc",
         "CC": zig("cc", f"cc -target {platform.arch}-linux-musl -fno-sanitize=undefined"),
-        # librdkafka always builds its library for C++, too.
         "CXX": zig("c++", f"c++ -target {platform.arch}-linux-musl -fno-sanitize=undefined"),
+        # `cpp_runtime` takes its place.
+        "CXXSTDLIB": "",
         "AR": zig("ar", "ar"),
         "RANLIB": zig("ranlib", "ranlib"),
         cargo_variable(platform, "LINKER"): "rust-lld",
         # librdkafka also links a shared library, which nobody uses, and lists symbols for it that do not exist.
         "LDFLAGS": "-Wl,--undefined-version",
     }
+
+
+def cpp_runtime(platform: Platform, compiler: str) -> list[str]:
+    """Returns the options that link libc++, for simdjson. Zig compiles it when it first links a program."""
+    cache = TOOLS / f"{platform.arch}-cpp-runtime"
+    link = [compiler, "-O2", "-fPIC", "-x", "c++", "-", "-o", str(cache / "empty")]
+    cache.mkdir(exist_ok=True)
+    subprocess.run(link, input=b"int main() {}", env=os.environ | {"ZIG_GLOBAL_CACHE_DIR": str(cache)}, check=True)
+
+    return [f"-Clink-arg={library}" for library in sorted(cache.rglob("libc++*.a"))]
 
 
 def write_framework_stubs(platform: Platform) -> Path:
@@ -175,12 +186,12 @@ def compile_binary(build: Build) -> Path:
     match platform.system:
         case "linux":
             command, variables = "rustc", for_linux(platform)
-            for_binary_alone = ["--", *linux_link_options()]
+            for_binary_alone = ["--", *linux_link_options(), *cpp_runtime(platform, variables["CXX"])]
         case "macos":
             command, variables = "zigbuild", for_macos(platform)
         case _:
-            # Cargo and CMake find MinGW by themselves.
-            command, variables = "build", {}
+            # Cargo and CMake find MinGW by themselves. Windows does not have its C++ library.
+            command, variables = "build", {"CXXSTDLIB": "static:-bundle=stdc++"}
     subprocess.run(["rustup", "target", "add", platform.rust], check=True)
     cargo = ["cargo", command, "--locked", "--bin=kt", f"--profile={profile}", f"--target={platform.rust}"]
     features = ["--features=sql"] if build.has_sql else []

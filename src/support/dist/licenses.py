@@ -27,6 +27,7 @@ LICENSE_FILE = re.compile(r"(LICEN[CS]ES?|COPYING|COPYRIGHT|NOTICE)\b")
 RUNTIMES = {
     "musl (Linux)": "libc/musl/COPYRIGHT",
     "libunwind (Linux)": "libunwind/LICENSE.TXT",
+    "libc++ and libc++abi (Linux)": "libcxx/LICENSE.TXT",
     "MinGW-w64 (Windows)": "libc/mingw/COPYING",
 }
 
@@ -34,6 +35,8 @@ PREAMBLE = """kt contains the software below. Not every build contains all of it
 
 Its protocol messages and config definitions are derived from Apache Kafka, Copyright The Apache Software Foundation
 (https://www.apache.org/), under the Apache License 2.0.
+
+The crate qj contains simdjson, Copyright The simdjson authors, under the Apache License 2.0.
 """
 
 
@@ -77,9 +80,9 @@ def section(title: str, text: str) -> str:
 
 
 def further_sections(crate: dict[str, Any]) -> list[str]:
-    """A crate with `links` compiles C, whose licenses lie anywhere in it."""
+    """A crate with `links` compiles C, whose licenses lie anywhere in it. qj has jq's license."""
     directory = Path(crate["manifest_path"]).parent
-    paths = directory.rglob("*") if crate["links"] else directory.glob("NOTICE*")
+    paths = directory.rglob("*") if crate["links"] or crate["name"] == "qj" else directory.glob("NOTICE*")
 
     return [
         section(f"{crate['name']} {crate['version']}: {path.relative_to(directory)}", path.read_text(errors="replace"))
