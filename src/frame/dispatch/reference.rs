@@ -19,8 +19,8 @@ The commands on this page print their results as data if you ask for it with `-o
 | `-o kafka` | the text of Kafka's script, the default in pipes and files |
 
 `--jq EXPRESSION` passes the JSON through an expression in jq's language, and prints strings without quotes. It gets one array,
-as with `-o json`, except that records come one by one. [jaq](https://github.com/01mf02/jaq) runs it, and
-[a few things differ from jq](records/filters.md#differences-from-jq).
+as with `-o json`, except that records come one by one. [qj](https://github.com/6/qj), a port of jq 1.8, runs it.
+[A few things differ from jq](records/filters.md#differences-from-jq).
 
 ```sh
 kt topics describe orders --jq '.[] | select(.leader != null) | .partition'

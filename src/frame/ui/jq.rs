@@ -3,12 +3,13 @@
 use std::io::{self, Write};
 use std::sync::OnceLock;
 
-use kt_ops::jq::records::{Failure, RecordJq};
-use kt_ops::jq::{Jq, Json, Nesting};
+use kt_ops::jq::Nesting;
+use kt_ops::jq::records::{Failure, RecordJq, Run};
 use kt_ops::records::Received;
 
 /// Parsed, an array takes about ten times as much memory.
 const MAX_ARRAY_MIB: usize = 64;
+const USUAL_LINE_BYTES: usize = 1024;
 
 /// The expression of `--jq`.
 #[derive(Debug)]
@@ -20,39 +21,51 @@ pub struct Query {
     pub(super) warning: OnceLock<String>,
 }
 
+/// What an expression has made of one value.
+#[derive(Debug, Default)]
+pub struct Applied {
+    pub has_result: bool,
+    pub warning: Option<String>,
+}
+
 impl Query {
     pub fn always_ends(&self) -> bool {
         self.jq.always_ends
     }
 
     /// Writes a line for each result of one JSON value.
-    pub fn apply(&self, json: &[u8], out: &mut dyn Write) -> io::Result<()> {
-        let jq = &self.jq.whole;
-
-        self.run(jq, jq.parse_input(json).map_err(failed)?, out)
+    ///
+    /// # Errors
+    /// The results before the failure have been written.
+    pub fn apply(&self, json: &[u8], out: &mut dyn Write) -> Result<Applied, Failure> {
+        self.write(self.jq.on_json(json)?, out)
     }
 
     /// Like [`Self::apply`], without the record's line of JSON. Returns `None` if the expression needs that line.
-    pub fn apply_to_fields(&self, record: &Received<'_>, out: &mut dyn Write) -> Option<io::Result<()>> {
-        let (jq, input) = self.jq.shortcut(record)?;
-
-        Some(self.run(jq, input, out))
+    pub fn apply_to_fields(&self, record: &Received<'_>, out: &mut dyn Write) -> Option<Result<Applied, Failure>> {
+        self.jq.on_record(record).map(|run| self.write(run, out))
     }
 
-    fn run(&self, jq: &Jq, input: Json, out: &mut dyn Write) -> io::Result<()> {
-        let ran = self.jq.run(jq, input, |result| {
-            result.write(self.is_indented, out)?;
-            out.write_all(b"\n")
-        });
+    fn write(&self, run: Run<'_>, out: &mut dyn Write) -> Result<Applied, Failure> {
+        let mut line = Vec::with_capacity(USUAL_LINE_BYTES);
 
-        match ran {
-            Ok(None) => Ok(()),
-            Ok(Some(warning)) => {
-                self.warning.get_or_init(|| warning);
-                Ok(())
-            }
-            Err(Failure::Output(e)) => Err(e),
-            Err(other) => Err(failed(other.to_string())),
+        let warning = run.write(|result| {
+            line.clear();
+            result.write(self.is_indented, &mut line);
+            line.push(b'\n');
+            out.write_all(&line)
+        })?;
+
+        Ok(Applied {
+            has_result: !line.is_empty(),
+            warning,
+        })
+    }
+
+    /// Keeps the first warning for [`Self::warning`].
+    pub fn keep(&self, applied: &Applied) {
+        if let Some(warning) = &applied.warning {
+            self.warning.get_or_init(|| warning.clone());
         }
     }
 
@@ -112,11 +125,19 @@ impl<W: Write> Write for Filtered<W> {
             return Ok(bytes.len());
         };
         let applied = match self.value.trim_ascii() {
-            [] => Ok(()),
-            _ => jq.apply(&self.value, &mut self.inner),
+            [] => Ok(Applied::default()),
+            json => jq.apply(json, &mut self.inner),
         };
         self.value.clear();
-        applied.map(|()| end + 1)
+
+        match applied {
+            Ok(applied) => {
+                jq.keep(&applied);
+                Ok(end + 1)
+            }
+            Err(Failure::Output(e)) => Err(e),
+            Err(other) => Err(failed(other.to_string())),
+        }
     }
 
     fn flush(&mut self) -> io::Result<()> {

@@ -40,7 +40,7 @@ use crate::ui::pager::{Output, Pager};
 use crate::ui::terminal::Escaping;
 use kt_ops::jq::records::RecordJq;
 
-pub use crate::ui::jq::Query;
+pub use crate::ui::jq::{Applied, Query};
 pub use crate::ui::pager::Screen;
 pub use kt_ops::words::count;
 
@@ -206,6 +206,11 @@ impl Ui {
     /// The stream for data that has been through the [`Ui::query`] already.
     pub fn out_after_query(&mut self) -> &mut (dyn Write + Send) {
         &mut self.out.inner
+    }
+
+    /// [`Ui::query`] and [`Ui::out_after_query`] together.
+    pub fn query_with_out(&mut self) -> Option<(&Query, &mut (dyn Write + Send))> {
+        Some((self.out.jq.as_ref()?, &mut self.out.inner))
     }
 
     /// Prints text with `kt`'s own escape sequences, such as colours. Users' text in it must be escaped already.

@@ -1,24 +1,37 @@
 //! Runs an expression on a record, without writing the record as JSON and parsing that again.
 
-use jaq_json::{Map, Val};
-use serde::de::IgnoredAny;
+use qj::jq::value::{Number, Object, Value};
 
-use super::{Jq, Json, binary, comparisons};
+use super::binary::{self, Miss};
+use super::machine::Stop;
+use super::reads::Reads;
+use super::{Jq, Json, comparisons, json, syntax};
 use crate::records::{Decoded, Received};
 
 /// The usual ways to reach the fields of a value that is JSON text, without their blanks.
-const VALUE_READERS: [&str; 2] = [".value|fromjson|", ".value|select(.!=null)|fromjson|"];
+const VALUE_READERS: [&str; 3] = [
+    ".value|fromjson",
+    ".value|select(.!=null)|fromjson",
+    ".value|values|fromjson",
+];
 
 /// An expression whose input may be a record's line in `-o jsonl`.
 #[derive(Debug)]
 pub struct RecordJq {
-    pub whole: Jq,
+    whole: Jq,
     /// Whether it is safe to run ahead of a record's turn.
     pub always_ends: bool,
     /// What follows one of [`VALUE_READERS`].
     of_value: Option<Jq>,
-    /// The fields such as `value_base64` that the expression names, so that it may expect `.value` to be missing.
-    named_binary_fields: Vec<&'static str>,
+    /// The whole expression for a line with a binary part, if it may read that.
+    of_binary: Option<Jq>,
+}
+
+/// A form of an expression, with the input that it takes.
+#[derive(Debug)]
+pub struct Run<'a> {
+    jq: &'a Jq,
+    input: Json,
 }
 
 /// Why an expression has stopped.
@@ -27,61 +40,104 @@ pub enum Failure {
     #[error("{0}")]
     Expression(String),
     #[error(
-        "the expression reads .{part}, but {} is not text, and would pass for null; read .{binary_field} too, which \
+        "the expression reads .{part}, but {} is not text, and would pass for null; read .{part}_base64 too, which \
          'kt produce' imports, or name its schema",
         offset.as_ref().map_or_else(|| format!("a header's {part}"), |offset| format!("the {part} at offset {offset}"))
     )]
-    Binary {
-        part: &'static str,
-        binary_field: &'static str,
-        offset: Option<String>,
-    },
+    Binary { part: String, offset: Option<String> },
     #[error(transparent)]
     Output(#[from] std::io::Error),
+}
+
+impl From<Stop> for Failure {
+    fn from(stop: Stop) -> Self {
+        if let Stop::HaltError(message) = &stop
+            && let Some(Miss { part, offset }) = Miss::of(message)
+        {
+            return Self::Binary { part, offset };
+        }
+
+        Self::Expression(stop.to_string())
+    }
 }
 
 impl RecordJq {
     /// # Errors
     /// As [`Jq::compile`].
     pub fn compile(code: &str) -> Result<Self, String> {
-        let rest = code.match_indices('|').take(3).find_map(|(at, _)| {
-            let (start, rest) = code.split_at(at + 1);
-            VALUE_READERS.contains(&&*start.replace(' ', "")).then_some(rest)
-        });
-
-        let binary_fields = binary::PARTS.into_iter().map(|(_, field)| field);
+        let whole = Jq::compile(code)?;
+        let checked = syntax::parse(code)?.and_then(|tree| binary::checked(code, &tree));
 
         Ok(Self {
-            whole: comparisons::compile(code)?,
-            named_binary_fields: binary_fields.filter(|field| code.contains(field)).collect(),
+            whole,
             always_ends: !super::may_not_end(code),
-            of_value: rest.and_then(|rest| comparisons::compile(rest).ok()),
+            of_value: after_value_reader(code).and_then(|rest| Jq::compile(rest).ok()),
+            of_binary: checked.as_deref().map(Jq::compile).transpose()?,
         })
     }
 
-    /// Gives each result of `jq`, which is this expression or its shortcut, to `write`. Returns a warning if it has
-    /// compared values of unlike types.
+    /// # Errors
+    /// The bytes are not one JSON value.
+    pub fn on_json(&self, json: &[u8]) -> Result<Run<'_>, Failure> {
+        let jq = match &self.of_binary {
+            Some(checked) if binary::may_be_in(json) => checked,
+            _ => &self.whole,
+        };
+
+        let input = jq.parse_input(json).map_err(Failure::Expression)?;
+        Ok(Run { jq, input })
+    }
+
+    /// Gives the results that the record's line would. Returns `None` if that takes the line itself.
+    pub fn on_record(&self, record: &Received<'_>) -> Option<Run<'_>> {
+        if let Some(jq) = &self.of_value
+            && let Some(value) = record.value
+            && !record.value_decoded.is_json
+        {
+            let input = Json(json::parse_strict(value, &jq.reads)?);
+            return Some(Run { jq, input });
+        }
+
+        let Reads::Fields(fields) = &self.whole.reads else {
+            return None;
+        };
+
+        let mut object = Object::new();
+        for (name, reads) in fields {
+            let value = match name.as_str() {
+                "topic" => Value::from(record.topic),
+                "partition" => number(record.partition.into())?,
+                "offset" => number(record.offset)?,
+                "timestamp" => number(record.timestamp.ms()?)?,
+                "key" => data(record.key, record.key_decoded, reads)?,
+                "value" => data(record.value, record.value_decoded, reads)?,
+                _ => return None,
+            };
+            object.insert(name.as_str().into(), value);
+        }
+
+        Some(Run {
+            jq: &self.whole,
+            input: Json(Value::Object(object)),
+        })
+    }
+}
+
+impl Run<'_> {
+    /// Gives each result to `write`. Returns a warning if the expression has compared values of unlike types.
     ///
     /// # Errors
     /// The results before the failure have been written.
-    pub fn run(
-        &self,
-        jq: &Jq,
-        input: Json,
-        mut write: impl FnMut(&Json) -> std::io::Result<()>,
-    ) -> Result<Option<String>, Failure> {
-        binary::take_miss();
-
+    pub fn write(self, mut write: impl FnMut(&Json) -> std::io::Result<()>) -> Result<Option<String>, Failure> {
         let (has_match, mismatch) = comparisons::observe(|| -> Result<bool, Failure> {
             let mut has_match = false;
-            for result in jq.run(input) {
-                self.refuse_binary()?;
 
-                let result = result.map_err(Failure::Expression)?;
+            for result in self.jq.results(self.input) {
+                let result = result?;
                 has_match |= result.is_true();
                 write(&result)?;
             }
-            self.refuse_binary().map(|()| has_match)
+            Ok(has_match)
         });
 
         // In `.n == 5 or .n == "5"`, the types of one `==` differ on purpose.
@@ -89,60 +145,71 @@ impl RecordJq {
         let mismatch = mismatch.filter(|mismatch| !(mismatch.is_missed_match && has_match));
         Ok(mismatch.map(|mismatch| mismatch.warning()))
     }
+}
 
-    fn refuse_binary(&self) -> Result<(), Failure> {
-        match binary::take_miss() {
-            Some(miss) if !self.named_binary_fields.contains(&miss.binary_field) => Err(Failure::Binary {
-                part: miss.part,
-                binary_field: miss.binary_field,
-                offset: miss.offset,
-            }),
-            _ => Ok(()),
-        }
+/// Returns the rest of an expression that begins with one of [`VALUE_READERS`].
+fn after_value_reader(code: &str) -> Option<&str> {
+    let is_reader = |start: &str| VALUE_READERS.contains(&&*start.replace(char::is_whitespace, ""));
+    if is_reader(code) {
+        return Some(".");
     }
 
-    /// Returns an expression and its input, which give the results that the record's line would. `None` if that takes
-    /// the line itself.
-    pub fn shortcut(&self, record: &Received<'_>) -> Option<(&Jq, Json)> {
-        if let Some(rest) = &self.of_value
-            && let Some(value) = record.value
-            && !record.value_decoded.is_json
-        {
-            // A binary value has no field `value` in the line.
-            std::str::from_utf8(value).ok()?;
-            return Some((rest, rest.parse_input(value).ok()?));
-        }
+    let mut splits = code.match_indices('|').take(3).map(|(at, _)| code.split_at(at));
+    splits.find(|(start, _)| is_reader(start)).map(|(_, rest)| &rest[1..])
+}
 
-        let mut object = Map::default();
-        for field in self.whole.fields.as_ref()? {
-            let (name, value) = match field.as_str() {
-                "topic" => ("topic", record.topic.to_owned().into()),
-                "partition" => ("partition", number(record.partition.into())?),
-                "offset" => ("offset", number(record.offset)?),
-                "timestamp" => ("timestamp", number(record.timestamp.ms()?)?),
-                "key" => ("key", data(record.key, record.key_decoded)?),
-                "value" => ("value", data(record.value, record.value_decoded)?),
-                _ => return None,
-            };
-            object.insert(Val::utf8_str(name), value);
-        }
-        Some((&self.whole, Json(Val::obj(object))))
+/// A literal keeps all digits.
+fn number(number: i64) -> Option<Value> {
+    Number::from_literal(itoa::Buffer::new().format(number).as_bytes()).map(Value::Number)
+}
+
+fn data(bytes: Option<&[u8]>, decoded: Decoded<'_>, reads: &Reads) -> Option<Value> {
+    match bytes {
+        None => Some(Value::Null),
+        // The line has any other text as a string.
+        Some(bytes) if decoded.is_json => json::parse_strict(bytes, reads),
+        Some(bytes) => std::str::from_utf8(bytes).ok().map(Value::from),
     }
 }
 
-fn number(number: i64) -> Option<Val> {
-    isize::try_from(number).ok().map(Val::from)
-}
+#[cfg(test)]
+mod tests {
+    use super::*;
 
-fn data(bytes: Option<&[u8]>, decoded: Decoded<'_>) -> Option<Val> {
-    let Some(bytes) = bytes else { return Some(Val::Null) };
-    let text = std::str::from_utf8(bytes).ok()?;
+    #[test]
+    fn each_way_to_read_a_binary_part_is_noticed() {
+        let line = br#"{"offset":3,"key":"k","value_base64":"/w==","headers":[{"key":"h","value_base64":"/w=="}]}"#;
+        let run = |code| {
+            RecordJq::compile(code)
+                .unwrap()
+                .on_json(line)
+                .unwrap()
+                .write(|_| Ok(()))
+        };
 
-    if !decoded.is_json {
-        return Some(text.to_owned().into());
+        for code in [
+            ".value",
+            r#"."value"?"#,
+            r#"try .["value"]"#,
+            "(., 1).value // 0",
+            "{key, value}",
+            r#""\(.value.key)""#,
+            ". as {$value} | 1",
+            "del(.value)",
+            ".headers[0].value",
+            ".headers | from_entries",
+        ] {
+            assert!(matches!(run(code), Err(Failure::Binary { .. })), "{code}");
+        }
+
+        for code in [
+            ".",
+            ".key, .headers[].key",
+            "select(.offset == 1) | .value",
+            ".value // .value_base64",
+            "with_entries(select(.value != null))",
+        ] {
+            assert!(run(code).is_ok(), "{code}");
+        }
     }
-
-    // jaq accepts more than JSON, and the line has any other text as a string.
-    serde_json::from_str::<IgnoredAny>(text).ok()?;
-    Some(Json::parse(bytes).ok()?.0)
 }

@@ -23,6 +23,12 @@ pub fn jq(_: TokenStream, test: TokenStream) -> TokenStream {
     extended_test("jq", test)
 }
 
+/// The test compares `kt` with jq 1.8, which is installed as `jq-1.8`.
+#[proc_macro_attribute]
+pub fn reference_jq(_: TokenStream, test: TokenStream) -> TokenStream {
+    extended_test("reference_jq", test)
+}
+
 /// The test needs a `kt` with the feature `sql`.
 #[proc_macro_attribute]
 pub fn sql(_: TokenStream, test: TokenStream) -> TokenStream {

@@ -11,27 +11,36 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use kt_ops::records::{OwnedRecord, Record};
+use rayon::prelude::{ParallelIterator, ParallelSlice};
+use rayon::{ThreadPool, ThreadPoolBuilder};
 
-/// Fewer records are not worth a thread.
-pub(super) const RECORDS_PER_THREAD: usize = 128;
-/// The text of all threads together.
+/// What a thread drafts at a time. Fewer records are not worth waking it.
+pub(super) const RECORDS_PER_TASK: usize = 128;
+/// The text of all tasks together.
 const TEXT_BYTES: usize = 16 << 20;
 /// Output and Ctrl-C wait for the drafts.
 const TIME_LIMIT: Duration = Duration::from_millis(200);
 const RECORDS_PER_CLOCK_READING: usize = 8;
-/// As on the main thread, because deep JSON is parsed recursively.
+/// As on the main thread, because deep records are decoded recursively.
 const STACK_BYTES: usize = 8 << 20;
 
 /// With more threads than this, the one that prints is the limit.
 pub(super) static THREADS: LazyLock<usize> =
     LazyLock::new(|| thread::available_parallelism().map_or(1, usize::from).min(8));
 
+/// The threads stay, because each compiles the expressions for itself. `None` if they cannot be started.
+static POOL: LazyLock<Option<ThreadPool>> = LazyLock::new(|| {
+    let builder = ThreadPoolBuilder::new().num_threads(*THREADS).stack_size(STACK_BYTES);
+
+    builder.build().ok()
+});
+
 /// Appends the text of a record, and returns whether it passes the filters. `None` leaves it without a draft.
 pub(super) trait Drafter: FnMut(&Record<'_>, &mut Text) -> Option<bool> + Clone + Send {}
 
 impl<F: FnMut(&Record<'_>, &mut Text) -> Option<bool> + Clone + Send> Drafter for F {}
 
-/// The output of a thread. Writing to it fails once it is full, because a small record can have a large result.
+/// The output of a task. Writing to it fails once it is full, because a small record can have a large result.
 #[derive(Debug, Default)]
 pub(super) struct Text {
     bytes: Vec<u8>,
@@ -60,7 +69,7 @@ pub(super) enum Draft<T> {
     Shown(T),
 }
 
-/// The drafts of one thread.
+/// The drafts of one task.
 #[derive(Debug)]
 struct Part {
     text: Text,
@@ -72,28 +81,19 @@ pub(super) struct Drafts(VecDeque<Part>);
 
 impl Drafts {
     pub fn of(records: &[OwnedRecord], drafter: impl Drafter) -> Self {
-        if records.is_empty() {
+        if records.len() <= RECORDS_PER_TASK {
             return Self::default();
         }
+        let Some(pool) = &*POOL else {
+            return Self::default();
+        };
 
-        let threads = (records.len() / RECORDS_PER_THREAD).clamp(1, *THREADS);
-        let limit = TEXT_BYTES / threads;
-        let share = records.len().div_ceil(threads);
-        let (own, others) = records.split_at(share);
+        let limit = TEXT_BYTES / records.len().div_ceil(RECORDS_PER_TASK);
+        let deadline = Instant::now() + TIME_LIMIT;
 
-        thread::scope(|scope| {
-            let start = |records| {
-                let drafter = drafter.clone();
-                let builder = thread::Builder::new().stack_size(STACK_BYTES);
-
-                builder.spawn_scoped(scope, move || Part::of(records, limit, drafter))
-            };
-            let started: Vec<_> = others.chunks(share).map(start).collect();
-
-            let first = Part::of(own, limit, drafter.clone());
-            let later = started.into_iter().map_while(|thread| thread.ok()?.join().ok());
-            Self([first].into_iter().chain(later).collect())
-        })
+        let tasks = records.par_chunks(RECORDS_PER_TASK);
+        let parts = tasks.map_with(drafter, |drafter, records| Part::of(records, limit, deadline, drafter));
+        Self(pool.install(|| parts.collect()))
     }
 
     /// The draft of the next record.
@@ -114,8 +114,7 @@ impl Drafts {
 }
 
 impl Part {
-    fn of(records: &[OwnedRecord], limit: usize, mut drafter: impl Drafter) -> Self {
-        let deadline = Instant::now() + TIME_LIMIT;
+    fn of(records: &[OwnedRecord], limit: usize, deadline: Instant, drafter: &mut impl Drafter) -> Self {
         let mut drafts = VecDeque::with_capacity(records.len());
         let mut text = Text {
             bytes: Vec::new(),

@@ -6,11 +6,13 @@ use kt_client::java_class;
 use kt_client::props::Properties;
 use kt_frame::args::flags;
 use kt_frame::records::formats;
-use kt_frame::ui::Query;
+use kt_frame::ui::{Applied, Query};
 use kt_frame::{CliError, CliResult, Ui};
 use kt_lines::format::{self, Formats, Setup, Unspecified};
+use kt_ops::jq::records::Failure;
 use kt_ops::records::decode::{Deserializers, plausible_schema_id};
 use kt_ops::records::{Decoder, Filter, OwnedRecord, Record, Selection, SelectionError, json};
+use kt_ops::words::count;
 
 use super::coordinator::Coordinator;
 use super::drafts::{self, Draft, Drafts, Text};
@@ -57,6 +59,8 @@ pub(crate) enum Formatter {
 pub enum PrintError {
     /// It cannot be decoded. Holds the message of Kafka's `SerializationException`.
     Data(String),
+    /// The expression of `--jq` has failed on it.
+    Query(String),
     /// A filter gave up, or writing failed.
     Fatal(CliError),
 }
@@ -73,6 +77,10 @@ pub struct Printer {
     /// Whether the user knows that CSV does not have all bytes as they are.
     has_warned: bool,
     has_warned_of_query: bool,
+    /// How many records have had no result of `--jq`.
+    without_result: usize,
+    /// How many records were skipped because `--jq` has failed on them.
+    skipped: usize,
     is_finished: bool,
     /// Whether to point out the next value that begins with a schema id.
     suggests_registry: bool,
@@ -182,6 +190,8 @@ impl Printer {
             drafts: Drafts::default(),
             has_warned: false,
             has_warned_of_query: false,
+            without_result: 0,
+            skipped: 0,
             is_finished: false,
             is_script: printing.deserializes_like_kafka,
             embeds_json: printing.embeds_json,
@@ -198,6 +208,14 @@ impl Printer {
         }
     }
 
+    /// Whether `--jq` skips so many records that drafts pay also beyond the last record that `-n` allows. A decoder or a
+    /// filter could warn of those.
+    pub fn drafts_beyond_limit(&self) -> bool {
+        let Selection { decoders, filters } = &self.selection;
+
+        self.without_result >= drafts::RECORDS_PER_TASK && decoders.is_empty() && filters.is_empty()
+    }
+
     /// Formats the records that [`Self::print`] gets next.
     pub fn look_ahead(&mut self, ui: &Ui, records: &[OwnedRecord]) {
         let query = ui.query();
@@ -208,14 +226,15 @@ impl Printer {
             let mut is_shown = Some(false);
 
             let is_usual = printer.selection.apply_ahead(&record.received, &mut |r| {
-                is_shown = printer.draft(record, r, query, &mut line, text).map(|()| true);
+                is_shown = printer.draft(record, r, query, &mut line, text);
             });
             if is_usual { is_shown } else { None }
         };
         self.drafts = Drafts::of(records, drafter);
     }
 
-    /// Like [`Self::write`], and applies `--jq`. Returns `None` if there is an error or a warning. `line` is a buffer.
+    /// Like [`Self::write`], and applies `--jq`. Returns whether there is output, or `None` if there is an error or a
+    /// warning. `line` is a buffer.
     fn draft(
         &self,
         raw: &Record<'_>,
@@ -223,24 +242,39 @@ impl Printer {
         query: Option<&Query>,
         line: &mut Vec<u8>,
         text: &mut Text,
-    ) -> Option<()> {
+    ) -> Option<bool> {
         if !self.has_warned && self.layout.loses_bytes(r) {
             return None;
         }
         if let Some(query) = query {
-            let embedded = self.embeds_json.then(|| with_embedded_value(r));
-
-            if let Some(applied) = query.apply_to_fields(embedded.as_ref().unwrap_or(r), text) {
-                return applied.ok();
-            }
+            let applied = self.apply_query(raw, r, query, line, text).ok()?;
+            return (self.has_warned_of_query || applied.warning.is_none()).then_some(applied.has_result);
         }
 
         line.clear();
         self.write(raw, r, false, line).ok()?;
-        match query {
-            Some(query) => query.apply(line, text).ok(),
-            None => text.write_all(line).ok(),
+        text.write_all(line).ok().map(|()| true)
+    }
+
+    /// Writes the results of `--jq` for `r`, which is `raw` after decoding. `line` is a buffer.
+    fn apply_query(
+        &self,
+        raw: &Record<'_>,
+        r: &Received<'_>,
+        query: &Query,
+        line: &mut Vec<u8>,
+        out: &mut dyn Write,
+    ) -> Result<Applied, Failure> {
+        let embedded = self.embeds_json.then(|| with_embedded_value(r));
+        let r = embedded.as_ref().unwrap_or(r);
+
+        if let Some(applied) = query.apply_to_fields(r, out) {
+            return applied;
         }
+
+        line.clear();
+        self.selection.export(raw, r, line);
+        query.apply(line, out)
     }
 
     /// Writes `r`, which is `raw` after decoding.
@@ -271,6 +305,7 @@ impl Printer {
 
         match self.drafts.next() {
             Draft::Hidden => {
+                self.without_result += 1;
                 return print_warnings(ui, &self.selection)
                     .map(|()| false)
                     .map_err(PrintError::Fatal);
@@ -285,6 +320,10 @@ impl Printer {
             Draft::Shown(_) | Draft::Missing => {}
         }
 
+        if ui.query().is_some() && matches!(self.layout, Layout::JsonLines) {
+            return self.print_results(ui, record);
+        }
+
         let mut buffer = std::mem::take(&mut self.buffer);
         buffer.clear();
 
@@ -297,19 +336,64 @@ impl Printer {
         self.buffer = buffer;
         self.started |= written.is_some();
 
-        self.show(ui, has_binary_cell)
-            .map_err(|e| PrintError::Fatal(explain_jq(e, &record.received)))?;
+        self.show(ui, has_binary_cell).map_err(PrintError::Fatal)?;
+        selected.map_err(|e| self.unselected(e))?;
 
-        match (selected, written) {
-            (Err(SelectionError::Undecodable(why)), _) if self.has_lost_registry() => {
-                Err(PrintError::Fatal(CliError::failed(why)))
+        match written {
+            Some(Err(FormatError::Data(why))) => Err(PrintError::Data(why)),
+            Some(Err(FormatError::Io(e))) => Err(PrintError::Fatal(e.into())),
+            written => Ok(written.is_some()),
+        }
+    }
+
+    /// Prints the results of `--jq` for a record, as they come. Returns whether there was one.
+    fn print_results(&mut self, ui: &mut Ui, record: &Record<'_>) -> Result<bool, PrintError> {
+        let mut line = std::mem::take(&mut self.buffer);
+        let mut warned = Ok(());
+        let mut applied = Ok(Applied::default());
+
+        let selected = self.selection.apply(&record.received, &mut |r| {
+            warned = print_warnings(ui, &self.selection);
+
+            if let Some((query, out)) = ui.query_with_out() {
+                applied = self
+                    .apply_query(record, r, query, &mut line, out)
+                    .inspect(|applied| query.keep(applied));
             }
-            (Err(SelectionError::Undecided(why)), _) => Err(PrintError::Fatal(CliError::failed(why))),
-            (Err(SelectionError::Undecodable(why)), _) | (_, Some(Err(FormatError::Data(why)))) => {
-                Err(PrintError::Data(why))
+        });
+        self.buffer = line;
+        self.started = true;
+
+        warned.map_err(PrintError::Fatal)?;
+        print_warnings(ui, &self.selection).map_err(PrintError::Fatal)?;
+        selected.map_err(|e| self.unselected(e))?;
+
+        match applied {
+            Ok(Applied { has_result, .. }) => {
+                self.without_result += usize::from(!has_result);
+                Ok(has_result)
             }
-            (_, Some(Err(FormatError::Io(e)))) => Err(PrintError::Fatal(e.into())),
-            (Ok(()), written) => Ok(written.is_some()),
+            Err(Failure::Output(e)) => Err(PrintError::Fatal(e.into())),
+            Err(failure) => Err(PrintError::Query(explain_jq(&failure.to_string(), &record.received))),
+        }
+    }
+
+    /// Counts a record on which `--jq` has failed. Only the first error is shown, because they tend to be alike.
+    pub fn count_skipped(&mut self, ui: &mut Ui, error: &str) -> CliResult {
+        self.skipped += 1;
+
+        if self.skipped == 1 {
+            ui.print_err(&format!("warning: {error}"))?;
+        }
+        Ok(())
+    }
+
+    fn unselected(&self, error: SelectionError) -> PrintError {
+        match error {
+            SelectionError::Undecodable(why) if !self.has_lost_registry() => PrintError::Data(why),
+            SelectionError::Undecodable(why) | SelectionError::Undecided(why) => {
+                PrintError::Fatal(CliError::failed(why))
+            }
         }
     }
 
@@ -363,6 +447,13 @@ impl Printer {
         }
 
         self.warn_of_query(ui)?;
+        if self.skipped > 0 {
+            ui.print_err(&format!(
+                "skipped {} on which --jq failed",
+                count(self.skipped, "record")
+            ))?;
+        }
+
         Filter::notes(&self.selection.filters).try_for_each(|note| ui.print_err(&note))
     }
 }
@@ -381,16 +472,18 @@ fn with_embedded_value<'a>(record: &Received<'a>) -> Received<'a> {
 }
 
 /// Adds the record to an error of `--jq`, and advice for the usual mistakes.
-fn explain_jq(error: CliError, record: &Received<'_>) -> CliError {
+fn explain_jq(error: &str, record: &Received<'_>) -> String {
     const FIELD: &str = "--jq '.value | select(. != null) | fromjson | .FIELD'";
 
-    let text = match &error {
-        CliError::Io(e) if e.to_string().starts_with("--jq:") => e.to_string(),
-        _ => return error,
-    };
+    let takes_string_for_json = ["Cannot index string", "Cannot iterate over string"]
+        .iter()
+        .any(|start| error.starts_with(start));
+
     let advice = match record.value {
-        None if text.contains("not a string") => format!("\nit is a tombstone; leave those out with {FIELD}"),
-        Some(value) if text.starts_with("--jq: cannot") && Json::read(value).is_some() => {
+        None if error.ends_with("only strings can be parsed") => {
+            format!("\nit is a tombstone; leave those out with {FIELD}")
+        }
+        Some(value) if takes_string_for_json && Json::read(value).is_some() => {
             format!("\nwithout a schema or --embed-json, the value is a string; reach its fields with {FIELD}")
         }
         _ => String::new(),
@@ -402,7 +495,7 @@ fn explain_jq(error: CliError, record: &Received<'_>) -> CliError {
         offset,
         ..
     } = record;
-    CliError::failed(format!("{text} (at offset {offset} of {topic}-{partition}){advice}"))
+    format!("--jq: {error} (at offset {offset} of {topic}-{partition}){advice}")
 }
 
 fn unusable(why: Unusable) -> CliError {

@@ -706,6 +706,15 @@ impl<'a> Session<'a> {
         self.tell(&gap.to_string())
     }
 
+    /// Fails unless a record on which `--jq` has failed is to be skipped.
+    fn skip_failed_query(&mut self, text: &str) -> CliResult {
+        if !self.source.reading.skips_undecodable {
+            return Err(CliError::failed(text));
+        }
+
+        self.printer.count_skipped(self.ui, text)
+    }
+
     /// Reports a record that cannot be decoded. Returns the end that follows, if any.
     fn refuse(&mut self, text: &str) -> Option<End> {
         const EXCEPTION: &str = "org.apache.kafka.common.errors.SerializationException";
@@ -736,6 +745,12 @@ impl Sink for Session<'_> {
                 self.end = Some(End::Fatal(e));
                 return Taken::No;
             }
+            Err(PrintError::Query(text)) => {
+                self.end = self.skip_failed_query(&text).err().map(End::Fatal);
+                if self.end.is_some() {
+                    return Taken::No;
+                }
+            }
             Err(PrintError::Data(text)) => {
                 self.read += 1;
                 self.end = self.refuse(&text);
@@ -760,12 +775,17 @@ impl Sink for Session<'_> {
     }
 
     fn looks_ahead(&self) -> bool {
-        self.records_left() >= super::drafts::RECORDS_PER_THREAD as u64 && self.printer.wants_drafts(self.ui)
+        let has_many_left = self.records_left() >= super::drafts::RECORDS_PER_TASK as u64;
+
+        (has_many_left || self.printer.drafts_beyond_limit()) && self.printer.wants_drafts(self.ui)
     }
 
     fn look_ahead(&mut self, records: &[OwnedRecord]) {
         // A record after the last one must not cause a warning.
-        let wanted = self.records_left().min(records.len() as u64);
+        let mut wanted = records.len() as u64;
+        if !self.printer.drafts_beyond_limit() {
+            wanted = wanted.min(self.records_left());
+        }
 
         self.printer.look_ahead(self.ui, &records[..wanted as usize]);
     }

@@ -298,6 +298,7 @@ impl Reading {
         match self.printer.print(ui, record) {
             Ok(_) => Ok(true),
             Err(PrintError::Fatal(e)) => Err(End::Fatal(e)),
+            Err(PrintError::Query(text)) => Err(End::Fatal(CliError::failed(text))),
             Err(PrintError::Data(text)) => {
                 const EXCEPTION: &str = "org.apache.kafka.common.errors.SerializationException";
                 let e = ApiError::with_class(EXCEPTION, text);

@@ -110,10 +110,7 @@ enum Test {
 #[derive(Debug)]
 struct Fields {
     /// The path, applied to the whole key or value.
-    full_path: Jq,
-    /// The same path, split into the name of the outermost field and the rest: `.order.id` becomes `order` and `.id`.
-    /// With these, only that one field has to be parsed.
-    split_path: Option<(String, Jq)>,
+    path: Jq,
     /// A fast test that rejects most records without parsing them.
     prefilter: Option<Box<Prefilter>>,
     /// The path as a list of steps. It is empty if `is_jq` is set.
@@ -131,20 +128,7 @@ impl Fields {
 
     /// Returns the fields at the path. A missing field is null. Returns `None` if the bytes are not JSON.
     fn results(&self, json: &[u8]) -> Option<impl Iterator<Item = Result<Json, String>>> {
-        let (path, json) = self.outermost_field(json).unwrap_or((&self.full_path, json));
-        Some(path.run(Json::parse(json).ok()?))
-    }
-
-    /// Cuts the path's outermost field out of a JSON object, and returns it with the rest of the path. For `.order.id`
-    /// and `{"order":{"id":1},"note":"x"}`, these are `.id` and `{"id":1}`.
-    fn outermost_field<'j>(&self, json: &'j [u8]) -> Option<(&Jq, &'j [u8])> {
-        let (name, rest_of_path) = self.split_path.as_ref()?;
-        let text = std::str::from_utf8(json).ok()?;
-        let fields = super::members::split(text)?;
-
-        let field = fields.iter().rfind(|(field_name, _)| field_name.0 == *name);
-        let field = field.map_or("null", |(_, value)| value.get());
-        Some((rest_of_path, field.as_bytes()))
+        Some(self.path.run(self.path.parse_input(json).ok()?))
     }
 }
 
@@ -427,7 +411,6 @@ fn place_of(record: &Received<'_>) -> String {
 
 fn text_of(field: &Json) -> Vec<u8> {
     let mut text = Vec::new();
-    // Writing to a `Vec` cannot fail.
-    let _ = field.write(false, &mut text);
+    field.write(false, &mut text);
     text
 }

@@ -11,7 +11,7 @@ use kt_java::regex::MAX_REGEX_STEPS;
 
 use super::sieve::Prefilter;
 use super::{Condition, Field, Fields, Test};
-use crate::jq::{Jq, Nesting, comparisons};
+use crate::jq::{Jq, Nesting};
 use crate::records::path::{self, Part, Path, Step};
 
 /// The characters that begin an operator, after an optional `!`.
@@ -131,7 +131,7 @@ fn jq_condition(text: &str) -> Result<Condition, String> {
     Ok(Condition {
         field,
         name: name.to_owned(),
-        test: Test::Jq(comparisons::compile(text)?),
+        test: Test::Jq(Jq::compile(text)?),
         is_negated: false,
         includes_key: false,
     })
@@ -167,9 +167,8 @@ fn json_field(name: &str) -> Result<Field, String> {
     let fields = match (name.parse::<Path>(), as_jq()) {
         (Ok(path), Err(_)) => fields_at(&path.steps)?,
         (Ok(path), Ok(_)) if !has_operator => fields_at(&path.steps)?,
-        (_, Ok(full_path)) => Fields {
-            full_path,
-            split_path: None,
+        (_, Ok(path)) => Fields {
+            path,
             prefilter: None,
             steps: Vec::new(),
             is_jq: true,
@@ -179,17 +178,10 @@ fn json_field(name: &str) -> Result<Field, String> {
     Ok(Field::Inside(part, fields))
 }
 
-/// Compiles a plain path, with two shortcuts. `split_path` allows parsing only the outermost field of the path, and
-/// `prefilter` is a byte search that rejects most records without any parsing.
+/// Compiles a plain path.
 fn fields_at(steps: &[Step]) -> Result<Fields, String> {
-    let split_path = match steps {
-        [Step::Field(name), rest @ ..] => Some((name.clone(), Jq::compile(&path::as_jq(rest))?)),
-        _ => None,
-    };
-    let full_path = Jq::compile(&path::as_jq(steps))?;
     Ok(Fields {
-        full_path,
-        split_path,
+        path: Jq::compile(&path::as_jq(steps))?,
         prefilter: Prefilter::new(steps).map(Box::new),
         steps: steps.to_vec(),
         is_jq: false,

@@ -227,8 +227,8 @@ fn what_cannot_be_evaluated_is_unknown() {
         (r#".a != "x""#, br#"{"a":{"string":"x"}}"#, "compared"),
         ("value.a=1", b"{'a': 1}", "not a JSON object"),
         ("value~a", b"\x1f\x8b\x08", "value is binary"),
-        (".a + 1 > 2", br#"{"a":"x"}"#, "cannot calculate"),
-        ("value.a+1>2", br#"{"a":"x"}"#, "cannot calculate"),
+        (".a + 1 > 2", br#"{"a":"x"}"#, "cannot be added"),
+        ("value.a+1>2", br#"{"a":"x"}"#, "cannot be added"),
         (".a < 0", br#"{"a":"-5"}"#, "compared with 0"),
         ("(if .a then .a else 0 end < 0)", br#"{"a":"-5"}"#, "compared with 0"),
         (
