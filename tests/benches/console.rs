@@ -1,7 +1,7 @@
 //! Records in and out: `kt`'s console tools beside kcat, franz-go and Kafka's scripts, on Apache Kafka and on `kt broker`.
 //!
 //! `just bench` prints a table and writes it to target/bench-console.json. It needs Java and Maven. A peer is left out
-//! if `kcat` is not on `PATH`, or `go` for the program in the folder `franz-go`.
+//! if `kcat`, `jq` or `qj` is not on `PATH`, or `go` for the program in the folder `franz-go`.
 //! `KT_BENCH_RECORDS` (3,000,000) is the number of lines. The argument `everyday` measures only the options of
 //! `kt consume` and `kt produce`, which needs no Java.
 #![allow(
@@ -36,12 +36,14 @@ const PROTO: &str = r#"syntax = "proto3";
 enum Tool {
     Kt,
     Kcat,
-    /// kcat, piped into `jq .id`.
+    /// kcat, piped into jq. The first word of its line is the expression.
     KcatJq,
+    /// The same with qj.
+    KcatQj,
     FranzGo,
     Script,
 }
-use Tool::{FranzGo, Kcat, KcatJq, Kt, Script};
+use Tool::{FranzGo, Kcat, KcatJq, KcatQj, Kt, Script};
 
 /// Command lines without the servers. Words are separated by spaces.
 type Lines<'a> = &'a [(Tool, &'a str)];
@@ -92,15 +94,17 @@ impl Bench {
         let (mut command, option) = match tool {
             Kt => (Command::new(support::kt()), "--bootstrap-server"),
             Kcat => (Command::new("kcat"), "-b"),
-            KcatJq => (Command::new("sh"), "-b"),
+            KcatJq | KcatQj => (Command::new("sh"), "-b"),
             FranzGo => (Command::new(franz_go()), "-b"),
             Script => (kafka::command(), "--bootstrap-server"),
         };
         if tool == Script {
             command.args(["run", support::tools::class_of(words.next().unwrap_or_default())]);
         }
-        if tool == KcatJq {
-            command.args(["-c", r#"kcat "$@" | jq .id"#, "sh"]);
+        if matches!(tool, KcatJq | KcatQj) {
+            let program = if tool == KcatJq { "jq" } else { "qj" };
+
+            command.args(["-c", &format!(r#"kcat "$@" | {program} -rc "$0""#)]);
         }
         command.args(words).args([option, &self.servers]).stderr(Stdio::null());
         command
@@ -317,7 +321,6 @@ fn everyday(bench: &mut Bench, count: usize, input: &Path) {
         ("-o kafka", Some((Kcat, "")), count),
         ("-o jsonl", Some((Kcat, " -J")), count),
         ("--jq .key", Some((Kcat, r" -f %k\n")), count),
-        ("--jq .value|fromjson|.id", Some((KcatJq, "")), count),
         ("--filter value.id>=1000", None, count - 1000),
         ("-o csv", None, count + 1),
         ("-o table", None, count + 1),
@@ -359,6 +362,61 @@ fn everyday(bench: &mut Bench, count: usize, input: &Path) {
     ] {
         let kt = format!("produce target {options}");
         bench.measure(&format!("produce {options}"), 3, &[(Kt, &kt)], Job::Write(file));
+    }
+
+    queries(bench, count / 10, input);
+}
+
+/// Keyed lines with about 900 bytes of nested JSON. One in ten has failed.
+fn nested_orders(count: usize) -> impl Iterator<Item = String> {
+    let mut random = rand::rngs::StdRng::seed_from_u64(2);
+
+    (0..count).map(move |id| {
+        let mut item = |_| {
+            json!({
+                "sku": format!("SKU-{:06}", random.random_range(0..1_000_000)),
+                "title": "Stoneware mug, 350 ml, \"forest\" green",
+                "quantity": random.random_range(1..5),
+                "cents": random.random_range(100..9_999),
+                "tags": ["kitchen", "gift"],
+            })
+        };
+        let order = json!({
+            "id": id,
+            "status": if id % 10 == 0 { "FAILED" } else { "SHIPPED" },
+            "created_at": "2026-05-31T12:00:00Z",
+            "customer": {
+                "name": format!("Zoë Müller {}", id % 9000),
+                "email": format!("c{}@example.org", id % 9000),
+                "address": {"street": "Ringstraße 12", "city": "Köln", "zip": "50667"},
+            },
+            "items": Vec::from_iter((0..5).map(&mut item)),
+            "total": f64::from(random.random_range(100..99_999)) / 100.0,
+        });
+        format!("k{id}:{order}")
+    })
+}
+
+/// `--jq` beside pipes, on the broker of [`everyday`].
+fn queries(bench: &mut Bench, count: usize, input: &Path) {
+    let input = write_file(input.with_extension("nested"), nested_orders(count));
+    bench.create("nested", 6);
+    bench.once(Kt, "produce nested -K :", Job::Write(&input));
+
+    let queue = "-X queued.min.messages=5000000 -X queued.max.messages.kbytes=2000000";
+    for (expression, printed) in [
+        (".id", count),
+        (r#"select(.status=="FAILED")|.id"#, count.div_ceil(10)),
+        ("{id,city:.customer.address.city,total}", count),
+        ("[.id,.status,.customer.name,.total]|@csv", count),
+        ("[.items[]|.quantity*.cents]|add", count),
+        ("del(.customer.email)", count),
+    ] {
+        let kt = format!("consume nested --jq .value|fromjson|{expression}");
+        let pipe = format!("{expression} -C -t nested -c {count} -q {queue}");
+
+        let lines = [(Kt, &*kt), (KcatQj, &*pipe), (KcatJq, &*pipe)];
+        bench.measure(&format!("--jq {expression}"), 3, &lines, Job::Read(printed));
     }
 }
 
@@ -449,9 +507,11 @@ fn main() {
         rows: Vec::new(),
     };
     bench.tools.extend(is_installed("kcat").then_some(Kcat));
-    bench
-        .tools
-        .extend((is_installed("kcat") && is_installed("jq")).then_some(KcatJq));
+    for (tool, program) in [(KcatJq, "jq"), (KcatQj, "qj")] {
+        if is_installed("kcat") && is_installed(program) {
+            bench.tools.push(tool);
+        }
+    }
     bench.tools.extend(build_franz_go().then_some(FranzGo));
 
     if !has_argument("everyday") {

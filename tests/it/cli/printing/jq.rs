@@ -48,15 +48,15 @@ fn a_mistake_is_found_before_anything_changes() {
     let broker = Broker::with_args(&["--topic", "orders:1"]);
     let run = |line: &str| run_line(broker.bootstrap(), line, "a\n");
     for (line, why) in [
-        ("topics delete orders --jq .[", "--jq '.[': expected"),
-        ("topics delete orders --jq lenght", "there is no filter 'lenght'"),
+        ("topics delete orders --jq .[", "--jq '.[': syntax error"),
+        ("topics delete orders --jq lenght", "lenght/0 is not defined"),
         ("topics delete orders --jq . -o csv", "--jq reads JSON"),
         (
             "console-producer orders --jq .",
             "which 'kt console-producer' does not print",
         ),
         ("consume orders --jq . -f %s", "--jq cannot be used with --format"),
-        ("topics list --jq .topic", "--jq: cannot index"),
+        ("topics list --jq .topic", "--jq: Cannot index"),
     ] {
         let done = run(line);
         assert!(done.exit == 1 && done.err().contains(why), "{line}: {}", done.err());

@@ -1,82 +1,73 @@
 //! `--jq` means what jq does, and keeps the meaning of records.
 
-use std::process::Command;
-
-use serde_json::Value;
-
 use crate::support::user::User;
 use crate::support::{in_parallel, tests_dir};
 
-struct Corpus {
-    input: String,
-    /// Each expression with the array of its results. `None` stands for an error.
-    cases: Vec<(String, Option<Value>)>,
-}
-
-impl Corpus {
-    fn read() -> Self {
-        let text = std::fs::read_to_string(tests_dir("fixtures/jq.txt")).unwrap();
-        let lines: Vec<_> = text.lines().filter(|line| !line.starts_with('#')).collect();
-
-        let cases = lines[1..]
-            .chunks(2)
-            .map(|pair| (pair[0].to_owned(), parse(pair[1].as_bytes())));
-        Self {
-            input: lines[0].to_owned(),
-            cases: cases.collect(),
-        }
-    }
-}
-
-fn parse(json: &[u8]) -> Option<Value> {
-    serde_json::from_slice(json).ok()
-}
-
-#[kt_needs::time]
+#[kt_needs::reference_jq]
 #[test]
 fn expressions_have_the_results_of_jq() {
-    let Corpus { input, cases } = Corpus::read();
+    let corpus = std::fs::read_to_string(tests_dir("fixtures/jq.txt")).unwrap();
+    let lines: Vec<_> = corpus.lines().filter(|line| !line.starts_with('#')).collect();
+    let (input, expressions) = lines.split_first().unwrap();
+
     let (user, _broker) = User::with_broker("--topic t:1");
     user.write("input.json", input);
     user.succeed("kt produce t --file input.json");
 
-    let differences = in_parallel(&cases, 4, |(expression, expected)| {
-        let mut command = user.command(r#"kt consume t --embed-json --jq "$EXPRESSION""#);
-        command.env("EXPRESSION", format!(".value | [{expression}]"));
-        let output = command.env("KT_JQ_TEST", "set").output().unwrap();
+    let results = |line: &str, expression: &str| {
+        let mut command = user.command(line);
+        command.env("EXPRESSION", expression);
+        command.env("KT_JQ_TEST", "set").env("TZ", "UTC");
 
-        let found = parse(&output.stdout);
-        let is_same = found == *expected && output.status.code() == Some(i32::from(expected.is_none()));
-        let printed = [output.stdout, output.stderr].concat();
-        (!is_same).then(|| format!("{expression}\n  {}", String::from_utf8_lossy(&printed)))
+        let output = command.output().unwrap();
+        (output.status.success(), String::from_utf8(output.stdout).unwrap())
+    };
+    let differences = in_parallel(expressions, 4, |expression| {
+        let expected = results(r#"jq-1.8 -rc "$EXPRESSION" input.json"#, expression);
+
+        let found = [
+            results(r#"kt consume t --jq ".value | fromjson | $EXPRESSION""#, expression),
+            results(r#"kt consume t --embed-json --jq ".value | $EXPRESSION""#, expression),
+        ];
+        let other = found.iter().find(|found| **found != expected);
+        other.map(|other| format!("{expression}\n  jq: {expected:?}\n  kt: {other:?}\n"))
     });
 
+    assert_eq!(results("jq-1.8 .id input.json", ""), (true, "7\n".to_owned()));
     let differences: Vec<_> = differences.into_iter().flatten().collect();
     assert!(differences.is_empty(), "{}", differences.concat());
 }
 
-/// Older releases of jq lack some functions, and differ in corner cases. They must still agree on nearly all.
-#[kt_needs::jq]
 #[test]
-fn the_recorded_results_are_those_of_the_installed_jq() {
-    let Corpus { input, cases } = Corpus::read();
-    let version = Command::new("jq").arg("--version").output().unwrap().stdout;
+fn a_record_on_which_the_expression_fails_can_be_skipped() {
+    let (user, _broker) = User::with_broker("--topic t:1");
+    user.succeed(r#"{ seq 300; echo '{"id":'; seq 301 600; echo '{'; } | kt produce t"#);
+    let consume = "kt consume t --jq '.value | fromjson'";
 
-    let differences = in_parallel(&cases, 4, |(expression, expected)| {
-        let mut jq = Command::new("jq");
-        jq.args(["-n", "--argjson", "input", &input, &format!("$input | [{expression}]")]);
-        let output = jq.env("KT_JQ_TEST", "set").env("TZ", "UTC").output().unwrap();
+    user.fail(consume, "at offset 300 of t-0");
 
-        (parse(&output.stdout) != *expected).then(|| expression.clone())
-    });
+    let skipping = user.run(&format!("{consume} --skip-message-on-error"));
+    assert_eq!((skipping.exit, skipping.out()), (0, user.succeed("seq 600")));
+    assert!(skipping.err().contains("at offset 300 of t-0"), "{}", skipping.err());
+    assert!(skipping.err().contains("skipped 2 records"), "{}", skipping.err());
+}
 
-    let differences: Vec<_> = differences.into_iter().flatten().collect();
-    let allowed = if version.starts_with(b"jq-1.8") {
-        0
-    } else {
-        cases.len() / 8
-    };
-    assert!(differences.len() <= allowed, "{}", differences.join("\n"));
+#[test]
+fn the_limit_counts_the_records_with_a_result() {
+    let (user, _broker) = User::with_broker("--topic t:1");
+    user.succeed("seq 5000 | kt produce t");
+    let consume = "kt consume t -g g --jq '.value | fromjson | select(. % 700 == 0)'";
+
+    assert_eq!(user.succeed(&format!("{consume} -n 3")), "700\n1400\n2100\n");
+    assert_eq!(user.succeed("kt consume t -g g -n 1"), "2101\n");
+}
+
+#[test]
+fn the_users_library_of_jq_is_not_loaded() {
+    let (user, _broker) = User::with_broker("--topic t:1");
+    user.write(".jq", "def length: 7;");
+
+    assert_eq!(user.succeed("HOME=$PWD kt topics list --jq length"), "1\n");
 }
 
 #[test]
