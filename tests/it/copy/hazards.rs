@@ -143,7 +143,12 @@ fn an_exclusion_that_matches_only_a_part_of_a_name_is_refused() {
     let (user, _broker) = User::with_broker("--topic pii.users --topic orders --topic orders.dlq");
     let backup = |pattern: &str| format!("kt backup create b --dry-run --exclude '{pattern}'");
 
-    for (pattern, advice) in [("^pii", "^pii.*"), ("pii", ".*pii.*"), ("/pii.*/", ".*pii.*")] {
+    for (pattern, advice) in [
+        ("^pii", "^pii.*"),
+        ("pii", "pii.*"),
+        ("/pii.*/", "pii.*"),
+        ("user", ".*user.*"),
+    ] {
         user.fail(&backup(pattern), &format!("write --exclude '{advice}'"));
         assert!(!user.succeed(&backup(advice)).contains("pii.users"));
     }

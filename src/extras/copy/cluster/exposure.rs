@@ -231,7 +231,7 @@ impl Placeholders {
             pattern: Some(literal_acl(name, placeholder()).pattern),
             entry: Some(placeholder()),
         });
-        Gate::bypass(admin).delete_acls(&Vec::from_iter(filters)).await?;
+        Gate::bypass(admin).delete_acls(&filters.collect::<Vec<_>>()).await?;
 
         Ok(Consent::default().permit(open_topics(&self.topics, DefaultAccess::Open, None))?)
     }

@@ -56,12 +56,29 @@ async fn find_missed<'a>(
     let missed = if let Some(name) = names().find(|name| matches_but_for_typo(part, name)) {
         (name, format!("did you mean '{name}'?"))
     } else if let Some(name) = names().find(|name| matches_as_search(part, name)) {
-        let safe_way = format!("it must match the whole name, so {}", corrected(widened(part, name)));
+        let found: Vec<_> = names().filter(|name| matches_as_search(part, name)).collect();
+        let safe_way = format!("it must match the whole name, so {}", corrected(widened(part, &found)));
         (name, safe_way)
     } else {
         return Ok(None);
     };
     Ok(matches_no_topic(source, part).await?.then_some(missed))
+}
+
+/// For a mirror's `topics.exclude`, which has let the topic pass. Its file is MirrorMaker 2's, so only a glob counts.
+pub(crate) fn missed_by_glob(pattern: &str, topic: &str) -> Option<Harm> {
+    let glob = alternatives(pattern)
+        .into_iter()
+        .find(|part| matches_as_glob(part, topic))?;
+
+    Some(Harm::new(
+        HarmId::UNMATCHED_GUARD,
+        format!("'{pattern}' in topics.exclude does not match topic {topic}, which would be copied"),
+        format!(
+            "it takes regular expressions, so write '{}' in place of '{glob}'",
+            regex_of_glob(glob).replace(r"\.", "[.]")
+        ),
+    ))
 }
 
 /// Splits `a|b` and `(a|b)` into `a` and `b`.
@@ -115,12 +132,14 @@ fn matches_as_search(pattern: &str, name: &str) -> bool {
     matches(&format!("{before}(?:{}){after}", pattern.trim_matches('/')), name)
 }
 
-/// Adds `.*` only on the sides of the pattern on which the name needs it.
-fn widened(pattern: &str, name: &str) -> String {
+/// Adds `.*` only on the sides of the pattern on which the names need it.
+fn widened(pattern: &str, names: &[&str]) -> String {
     let regex = pattern.trim_matches('/');
 
     let narrow = [regex.to_owned(), format!("{regex}.*"), format!(".*{regex}")];
-    let narrowest = narrow.into_iter().find(|candidate| matches(candidate, name));
+    let narrowest = narrow
+        .into_iter()
+        .find(|candidate| names.iter().all(|name| matches(candidate, name)));
     narrowest.unwrap_or_else(|| format!(".*{regex}.*"))
 }
 

@@ -1,14 +1,16 @@
-//! Protects a topic before the mirror creates its copy, by the rule in [`crate::cluster::exposure`].
+//! Protects a topic before the mirror creates its copy, by the rules in [`crate::cluster::exposure`] and
+//! [`crate::hazards::exclusions`].
 
 use std::collections::BTreeSet;
 
 use kt_client::admin::AclBinding;
-use kt_ops::harm::HarmId;
+use kt_ops::harm::{Harm, HarmId};
 
 use super::survey::{TopicPair, TopicSurvey};
 use crate::cluster::acls::{self, Acls, brokers_checksum};
 use crate::cluster::exposure::{Exposure, NewCopy, Placeholders, Protection, TargetRules};
 use crate::error::Result;
+use crate::hazards::exclusions;
 use crate::inventory::{Access, Topic, TopicDetails};
 
 /// What the target needs before the copies are created.
@@ -19,24 +21,38 @@ pub(super) struct Protections {
 }
 
 impl TopicSurvey<'_> {
-    /// Removes the topics whose copy would be more open than they are, and records them as problems. A mirror that has
-    /// not copied anything yet is refused instead.
+    /// Removes the topics that were meant to be excluded, or whose copy would be more open than they are, and records
+    /// them as problems. A mirror that has not copied anything yet is refused instead.
     pub async fn plan_protections(&mut self, pairs: &mut Vec<TopicPair>) -> Result<Protections> {
         let flow = self.flow;
 
         // Heartbeats have no content to protect.
-        let mut with_data = pairs.iter().filter(|pair| !flow.names.is_heartbeats(&pair.source.name));
-        let missing = with_data.clone().filter(|pair| pair.remote.is_none());
-        let mut topics: Vec<_> = missing
-            .map(|pair| Topic {
-                name: pair.source.name.clone(),
-                ..Topic::default()
-            })
-            .collect();
+        let with_data = pairs.iter().filter(|pair| !flow.names.is_heartbeats(&pair.source.name));
+        let (missing, copied): (Vec<_>, Vec<_>) = with_data.partition(|pair| pair.remote.is_none());
+        let is_first_start = self.is_first && copied.is_empty();
+
+        let mut topics = Vec::new();
+        let mut skipped = BTreeSet::new();
+        for pair in missing {
+            let name = pair.source.name.clone();
+            let mut patterns = flow.names.exclusions.iter();
+
+            if let Some(harm) = patterns.find_map(|pattern| exclusions::missed_by_glob(pattern, &name))
+                && !self.permits(harm, &name, is_first_start)?
+            {
+                skipped.insert(name);
+            } else {
+                topics.push(Topic {
+                    name,
+                    ..Topic::default()
+                });
+            }
+        }
+        pairs.retain(|pair| !skipped.contains(&pair.source.name));
+
         if topics.is_empty() || !flow.consent.checks(HarmId::OPEN_TOPIC) {
             return Ok(Protections::default());
         }
-        let is_first_start = self.is_first && with_data.all(|pair| pair.remote.is_none());
 
         let in_target = Acls::read(self.target).await?;
         if matches!(in_target, Acls::NoAuthorizer(_)) {
@@ -59,7 +75,6 @@ impl TopicSurvey<'_> {
 
         let mut protections = Protections::default();
         let mut to_close = Vec::new();
-        let mut skipped = BTreeSet::new();
         for (topic, details) in topics.into_iter().zip(details) {
             let name = flow.names.remote(&topic.name);
             let acls: Vec<_> = synced.iter().filter(|acl| acl.pattern.name == name).cloned().collect();
@@ -86,14 +101,8 @@ impl TopicSurvey<'_> {
                 Exposure::Reader(harm) => harm,
             };
 
-            match flow.consent.permit(harm) {
-                Ok(()) => {}
-                Err(refusal) if is_first_start => return Err(refusal.into()),
-                Err(refusal) => {
-                    let reason = refusal.reason().replace('\n', ". ");
-                    self.problems.push(format!("topic {} is {reason}", topic.name));
-                    skipped.insert(topic.name);
-                }
+            if !self.permits(harm, &topic.name, is_first_start)? {
+                skipped.insert(topic.name);
             }
         }
         pairs.retain(|pair| !skipped.contains(&pair.source.name));
@@ -101,5 +110,19 @@ impl TopicSurvey<'_> {
         let warn = |line: &str| tracing::warn!("{flow}: {line}");
         protections.placeholders = Placeholders::plan(self.target, to_close, &warn).await;
         Ok(protections)
+    }
+
+    /// Whether the topic is copied despite the harm.
+    fn permits(&mut self, harm: Harm, topic: &str, is_first_start: bool) -> Result<bool> {
+        let Err(refusal) = self.flow.consent.permit(harm) else {
+            return Ok(true);
+        };
+        if is_first_start {
+            return Err(refusal.into());
+        }
+
+        let reason = refusal.reason().replace('\n', ". ");
+        self.problems.push(format!("topic {topic} is {reason}"));
+        Ok(false)
     }
 }

@@ -50,6 +50,8 @@ pub(super) struct Names {
     /// Whether copies keep their names, as with `IdentityReplicationPolicy`. Heartbeats topics still get a prefix.
     pub keeps_names: bool,
     pub topics: Filter,
+    /// The patterns of `topics.exclude`, as the user has written them.
+    pub exclusions: Vec<String>,
     pub copies_heartbeats: bool,
 }
 

@@ -311,3 +311,17 @@ fn a_backup_takes_no_record_of_a_mirror_for_one_with_a_schema() {
     let output = sides.from.succeed("kt backup create b 2>&1");
     assert!(!output.contains("schema id"), "{output}");
 }
+
+#[test]
+fn a_glob_among_the_exclusions_lets_no_topic_through() {
+    let sides = Sides::new("--topic t --topic pii-cards", "");
+    sides.configure("topics.exclude = tmp, pii*");
+    sides
+        .from
+        .fail("kt mirror mm2.properties", "write 'pii.*' in place of 'pii*'");
+
+    // A mirror that is already at work goes on with its other topics.
+    sides.to.succeed("kt topics create a.t");
+    let listed = sides.from.succeed("kt mirror mm2.properties --dry-run");
+    assert!(listed.contains("a.t") && !listed.contains("pii"), "{listed}");
+}

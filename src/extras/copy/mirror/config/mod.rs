@@ -354,6 +354,7 @@ impl Flow {
                 include: flow_keys.patterns("topics", ".*")?,
                 exclude: flow_keys.patterns("topics.exclude", r"mm2.*\.internal, .*\.replica, __.*")?,
             },
+            exclusions: config_def::list(&flow_keys.text("topics.exclude", "")),
             copies_heartbeats: flow_keys.boolean("heartbeats.replication.enabled", true)?,
         })
     }
