@@ -217,7 +217,7 @@ impl Positions {
         self.refresh_topics(positions.keys());
         positions.retain(|partition, position| self.is_of_current_topic(partition, *position));
 
-        let positions = Vec::from_iter(positions);
+        let positions: Vec<_> = positions.into_iter().collect();
         self.committed.lock().extend(positions.iter().cloned());
 
         // After an error, the other parts are not tried, because each could wait for the same timeout.

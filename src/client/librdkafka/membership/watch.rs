@@ -90,7 +90,7 @@ impl PollLoop {
 
     /// Returns the assigned partitions and where to start in each.
     fn assignment(&self) -> Result<Vec<Assigned>, ApiError> {
-        let partitions = Vec::from_iter(self.positions().assigned());
+        let partitions: Vec<_> = self.positions().assigned().into_iter().collect();
         self.positions().refresh_topics(partitions.iter());
 
         let mut assignment = Vec::new();
