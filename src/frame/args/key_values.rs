@@ -8,18 +8,16 @@ pub fn parse<'a>(words: impl Iterator<Item = &'a str>) -> Properties {
     words.map(|w| w.split_once('=').unwrap_or((w, ""))).collect()
 }
 
-/// Returns a warning for each key that is almost one of `known`. Other keys may be those of a deserializer or a schema.
-pub fn typos(props: &Properties, known: &[&str]) -> Vec<String> {
-    let mut warnings = Vec::new();
+/// Returns a key that is almost one of `known`, and that one. Other keys may be those of a deserializer or a schema.
+pub fn find_typo<'a>(props: &'a Properties, known: &[&'a str]) -> Option<(&'a str, &'a str)> {
+    // A file that a producer uses as well has `key.serializer`, which is no slip for `key.deserializer`.
+    let is_unknown = |key: &&str| !known.contains(key) && !key.ends_with(".serializer");
 
-    for (key, _) in props.iter().filter(|(key, _)| !known.contains(key)) {
-        if let Some(meant) = known.iter().find(|name| strsim::damerau_levenshtein(key, name) <= 2) {
-            warnings.push(format!(
-                "warning: the property {key} has no effect; did you mean {meant}?"
-            ));
-        }
-    }
-    warnings
+    props.iter().map(|(key, _)| key).filter(is_unknown).find_map(|key| {
+        let meant = known.iter().find(|name| strsim::damerau_levenshtein(key, name) <= 2)?;
+
+        Some((key, *meant))
+    })
 }
 
 /// The pairs of several options that mean the same, in the order in which they were given.

@@ -19,6 +19,7 @@ use kt_client::consumer::Consumer;
 use kt_formats::TopicPartition;
 use kt_formats::boxed;
 
+use super::key::RawKey;
 use super::partitions::Partitions;
 use super::reader::{Event, Range, Reader, Span};
 use super::selection::{Selection, SelectionError};
@@ -142,6 +143,19 @@ pub async fn find_in(
     times: Times,
     selection: &Selection,
 ) -> Result<Last, ApiError> {
+    find_by_key(partitions, spans, wanted, times, None, selection).await
+}
+
+/// Like [`find_in`]. With a `key`, the records of other keys are ignored.
+#[boxed]
+pub async fn find_by_key(
+    partitions: Partitions,
+    spans: Vec<Span>,
+    wanted: Wanted,
+    times: Times,
+    key: Option<&RawKey>,
+    selection: &Selection,
+) -> Result<Last, ApiError> {
     let count = wanted.per_partition();
     let mut gaps = Vec::new();
 
@@ -170,7 +184,7 @@ pub async fn find_in(
 
         let has_end = true;
         let reader = Reader::of_spans(partitions.clone(), spans, has_end)?;
-        gaps.extend(read_step(reader, &partitions.included, &mut tails, wanted, times, selection).await?);
+        gaps.extend(read_step(reader, &partitions.included, &mut tails, wanted, times, key, selection).await?);
         keep_newest(&partitions.included, &mut tails, wanted.total());
         step = step.saturating_mul(4);
     }
@@ -287,6 +301,7 @@ async fn read_step(
     tails: &mut Tails,
     wanted: Wanted,
     times: Times,
+    key: Option<&RawKey>,
     selection: &Selection,
 ) -> Result<Vec<Gap>, ApiError> {
     let mut gaps = Vec::new();
@@ -302,8 +317,12 @@ async fn read_step(
                 chunk.keep_times(times);
 
                 let mut failure = None;
-                chunk.visit(
-                    &mut |record| match tail.add_if_selected(record, wanted.per_partition(), selection) {
+                chunk.visit(&mut |record| {
+                    if key.is_some_and(|key| !key.matches(&record.received)) {
+                        return ControlFlow::Continue(());
+                    }
+
+                    match tail.add_if_selected(record, wanted.per_partition(), selection) {
                         Ok(bytes) => {
                             added_bytes += bytes;
                             ControlFlow::Continue(())
@@ -312,8 +331,8 @@ async fn read_step(
                             failure = Some(why);
                             ControlFlow::Break(())
                         }
-                    },
-                )?;
+                    }
+                })?;
                 if let Some(why) = failure {
                     return Err(ApiError::kafka(why));
                 }

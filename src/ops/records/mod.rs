@@ -4,8 +4,11 @@
 //!
 //! - [`Reader`] reads a [`Range`] of offsets or times, or keeps reading new records.
 //! - [`last`] finds the newest records of all partitions together.
+//! - [`latest`] finds the current value of each key.
 //! - [`search`] returns matching records in timestamp order, and can be resumed.
 //! - [`scan`] passes on matching records in the order in which they arrive.
+//!
+//! [`key`] limits a read to one key, and [`committed`] starts it at the offsets of a group.
 //!
 //! A range ends at the first open transaction of each partition, unless its reader waits with [`open_transactions`].
 //!
@@ -34,10 +37,13 @@
 //! No record is skipped silently: each offset of a range is visited, is known to hold no visible record, or is reported
 //! in a [`Gap`] or an error.
 
+pub mod committed;
 pub mod decode;
 mod filter;
 pub mod json;
+pub mod key;
 pub mod last;
+pub mod latest;
 pub mod members;
 pub mod open_transactions;
 mod partitions;

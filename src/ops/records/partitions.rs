@@ -137,6 +137,18 @@ impl Partitions {
         self.included.retain(|partition| is_wanted(partition.partition));
     }
 
+    pub(super) fn admin(&self) -> &Admin {
+        &self.admin
+    }
+
+    pub(super) fn props(&self) -> &Properties {
+        &self.props
+    }
+
+    pub(super) fn topic_names(&self) -> impl Iterator<Item = &str> {
+        self.topics.iter().map(|topic| &*topic.name)
+    }
+
     /// Sets a property of the readers.
     pub fn set(&mut self, key: &str, value: &str) {
         self.props.set(key, value);

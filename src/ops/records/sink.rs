@@ -20,6 +20,11 @@ pub trait Sink {
     /// Writes out the records that the sink has taken. Returns false if that failed.
     fn flush(&mut self) -> bool;
 
+    /// Whether the sink has no use for a record, which it then neither takes nor sees in advance.
+    fn skips(&self, _record: &Record<'_>) -> bool {
+        false
+    }
+
     /// Whether [`Self::look_ahead`] is worth a copy of each record.
     fn looks_ahead(&self) -> bool {
         false
@@ -139,10 +144,15 @@ fn visit(
     mut each: impl FnMut(&mut dyn Sink, &Record<'_>) -> ControlFlow<()>,
 ) -> Result<i64, ApiError> {
     if !sink.looks_ahead() {
-        return chunk.visit(&mut |record| each(sink, record));
+        return chunk.visit(&mut |record| {
+            if sink.skips(record) {
+                return ControlFlow::Continue(());
+            }
+            each(sink, record)
+        });
     }
 
-    let mut pass_on = |held: &mut Vec<OwnedRecord>| {
+    let mut pass_on = |sink: &mut dyn Sink, held: &mut Vec<OwnedRecord>| {
         sink.look_ahead(held);
         let flow = held
             .drain(..)
@@ -156,19 +166,23 @@ fn visit(
     let mut held_bytes = 0;
     let mut flow = ControlFlow::Continue(());
     let visited = chunk.visit(&mut |record| {
+        if sink.skips(record) {
+            return ControlFlow::Continue(());
+        }
+
         let copy = OwnedRecord::new(record);
         held_bytes += copy.size_in_bytes();
         held.push(copy);
 
         if held.len() >= AHEAD_RECORDS || held_bytes >= AHEAD_BYTES {
             held_bytes = 0;
-            flow = pass_on(&mut held);
+            flow = pass_on(sink, &mut held);
         }
         flow
     });
 
     // A sink that stops before a corrupt batch does not get to it.
-    if flow.is_continue() && pass_on(&mut held).is_break() {
+    if flow.is_continue() && pass_on(sink, &mut held).is_break() {
         return Ok(chunk.offsets().start);
     }
     visited

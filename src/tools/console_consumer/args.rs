@@ -14,6 +14,7 @@ use kt_frame::{CliError, CliResult, Dialect, Ui};
 use kt_lines::format;
 
 use super::client::ClientSettings;
+use super::key::Key;
 use super::position::{Defaults, PositionArgs};
 use super::printer::{Formatter, Printing};
 use super::{Behavior, Extent, Reading, Subscription};
@@ -50,6 +51,9 @@ pub(crate) struct ConsumingArgs {
     topic: Vec<String>,
     #[command(flatten)]
     position: PositionArgs,
+    /// Only the records of this key, written as --key-format says. Reads only the key's partition if it can tell which.
+    #[arg(short, long, value_name = "KEY", allow_negative_numbers = true)]
+    key: Option<String>,
     #[command(flatten)]
     filters: FilterArgs,
     /// Print each key, and this text after it. \t is a tab.
@@ -119,6 +123,8 @@ impl ConsumingArgs {
             subscription: self.subscription(),
             partitions: self.position.partitions(),
             extent: self.position.extent(defaults)?,
+            from_group: self.position.from_group.clone(),
+            key: self.key.as_deref().map(Key::new),
             counts_last_per_partition: self.position.per_partition,
             max_messages: self.position.max_messages(),
             timeout: timeout_ms.map(Duration::from_millis),
@@ -177,8 +183,12 @@ impl ConsumingArgs {
 
         let mut props = self.formatter.props(old_pairs)?;
         props.override_with(&self.columns(ui)?);
-        for warning in key_values::typos(&props, FORMATTER_PROPERTIES) {
-            ui.warn(&warning)?;
+
+        // A misspelt `print.key` would give an export without keys.
+        if let Some((typed, meant)) = key_values::find_typo(&props, FORMATTER_PROPERTIES) {
+            return Err(CliError::usage(format!(
+                "there is no formatter property {typed}; did you mean {meant}?"
+            )));
         }
 
         Ok(Printing {

@@ -27,6 +27,10 @@ pub(crate) static COMMAND: Command = Command {
             "kt consume orders -p 1 -O 2 -n 1",
             "Print the record at offset 2 of partition 1",
         ),
+        (
+            "kt consume profiles --key alice --latest",
+            "Print the current value of a key",
+        ),
         ("kt consume orders --jq .offset", "Print a field of each record"),
     ],
     effect: Effect::Other,

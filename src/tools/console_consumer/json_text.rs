@@ -38,6 +38,8 @@ pub struct Json<'a>(Vec<&'a str>);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Layout {
     OneLine,
+    /// One line without blanks.
+    Compact,
     Indented,
 }
 
@@ -97,6 +99,7 @@ impl<'a> Json<'a> {
                     out.push(',');
                     line_break(&mut out, depth);
                 }
+                "," | ":" if layout == Layout::Compact => out.push_str(token),
                 "," | ":" => {
                     out.push_str(token);
                     out.push(' ');

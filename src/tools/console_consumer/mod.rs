@@ -13,6 +13,7 @@ mod drafts;
 pub mod formatter;
 pub mod json_record;
 mod json_text;
+mod key;
 mod layout;
 mod no_records;
 pub(crate) mod position;
@@ -36,6 +37,7 @@ use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::records::Range;
 
 use self::client::Client;
+use self::key::Key;
 use self::printer::{Printer, Printing};
 use self::read::{End, Outcome, Session, unknown_error};
 use self::source::Source;
@@ -54,6 +56,10 @@ pub(crate) struct Reading {
     /// Empty means all.
     pub partitions: Vec<i32>,
     pub extent: Extent,
+    /// A range starts no earlier than the committed offsets of this group.
+    pub from_group: Option<String>,
+    /// Only the records of this key are printed.
+    pub key: Option<Key>,
     /// Whether [`Extent::Last`] counts the records of each partition.
     pub counts_last_per_partition: bool,
     pub max_messages: Option<u64>,
@@ -81,6 +87,8 @@ pub(crate) enum Extent {
     Live(Start),
     /// Without a group. The command fails unless it has read every record of the range.
     Range { range: Range, until_offset: Option<i64> },
+    /// The current value of each key of a range that has an end.
+    Latest { range: Range, until_offset: Option<i64> },
     /// In a group, up to the ends that the partitions have now.
     Backlog,
     /// The newest records within these times, of all partitions together, without a group.
@@ -137,6 +145,15 @@ impl Extent {
     pub fn is_range(self) -> bool {
         !matches!(self, Self::Live(_) | Self::Backlog)
     }
+
+    fn has_end(self) -> bool {
+        match self {
+            Self::Live(_) => false,
+            Self::Range { range, .. } => range.stop_at_end,
+            Self::Last { follows, .. } => !follows,
+            Self::Latest { .. } | Self::Backlog => true,
+        }
+    }
 }
 
 impl Start {
@@ -165,11 +182,17 @@ pub(crate) struct Consumer {
 
 impl Consumer {
     pub async fn new(ui: &mut Ui, mut client: Client, request: Consume) -> CliResult<Self> {
-        let Consume { reading, printing } = request;
-        let printer = Printer::new(ui, printing, &client.props)?;
+        let Consume { mut reading, printing } = request;
+
+        let decoded_key = match &mut reading.key {
+            Some(key) => key.read_as(&printing)?,
+            None => None,
+        };
+        let mut printer = Printer::new(ui, printing, &client.props)?;
+        printer.selection.decoders.extend(decoded_key);
 
         if let Some(group) = client.typed.get("group.id")
-            && matches!(reading.extent, Extent::Range { .. } | Extent::Last { .. })
+            && reading.extent.is_range()
         {
             ui.warn(&format!(
                 "warning: group.id={group} has no effect, because this reads without a group; --group reads in one"
@@ -238,7 +261,7 @@ impl Consumer {
         }
         let is_empty = outcome.records == 0 && matches!(outcome.end, End::Done | End::TimedOut);
         if is_empty && !outcome.has_explained_emptiness && ui.out_is_for_people() {
-            ui.note(no_records::at_end(reading.extent, &self.source.client))?;
+            ui.note(no_records::at_end(reading, &self.source.client))?;
         }
         if reading.prints_systest_events && !is_pipe_closed {
             ui.print_notice("shutdown_complete")?;

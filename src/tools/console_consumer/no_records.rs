@@ -14,14 +14,14 @@ use kt_ops::records::Range;
 use kt_ops::storage;
 
 use super::client::Client;
-use super::{Extent, Start};
+use super::{Extent, Reading, Start};
 
 /// The note is not worth a long wait.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// For a run that has ended without a record, and without one of the reasons below.
-pub(super) fn at_end(extent: Extent, client: &Client) -> &'static str {
-    match extent {
+pub(super) fn at_end(reading: &Reading, client: &Client) -> &'static str {
+    match reading.extent {
         Extent::Live(Start::Latest) if client.is_new_group => {
             "No new record was found. --from-beginning also reads the existing ones."
         }
@@ -29,6 +29,9 @@ pub(super) fn at_end(extent: Extent, client: &Client) -> &'static str {
             "No new record was found. To read the existing ones, use --from-beginning without a group."
         }
         Extent::Backlog => "No record was found after the group's committed offsets.",
+        _ if reading.from_group.is_some() => "No record was found after the group's committed offsets.",
+        Extent::Latest { .. } => "No current value was found: the keys are absent or deleted, or none matches.",
+        _ if reading.key.is_some() => "No record was found: none has this key, or none is in the range and matches.",
         _ => "No record was found: the topic is empty, or none is in the range and matches.",
     }
 }

@@ -41,6 +41,13 @@ pub(crate) struct PositionArgs {
     #[arg(short, long, value_name = "GROUP", value_parser = names::parse)]
     #[arg(conflicts_with_all = ["partition", "offset", "last", "from_time", "until_time"])]
     pub group: Option<String>,
+    /// Start at this group's committed offsets, without joining it or committing.
+    #[arg(long, value_name = "GROUP", value_parser = names::parse)]
+    #[arg(conflicts_with_all = ["group", "offset", "from_beginning"])]
+    pub from_group: Option<String>,
+    /// Print the current value of each key, sorted by key, and exit. Deleted keys are left out.
+    #[arg(long, conflicts_with_all = ["group", "follow"])]
+    latest: bool,
     /// Exit after this many records.
     #[arg(short = 'n', long, value_name = "N", value_parser = parse_count, allow_negative_numbers = true)]
     count: Option<i64>,
@@ -127,6 +134,10 @@ impl PositionArgs {
             return Err(CliError::usage("--per-partition needs --last with a number of records"));
         }
 
+        if self.latest {
+            return self.current_values(times);
+        }
+
         let start = match self.offset {
             Some(Offset::From(start)) => start,
             Some(Offset::BeforeEnd(count)) => return self.newest_by_offset(count, times, self.follow),
@@ -142,11 +153,12 @@ impl PositionArgs {
             });
         }
 
+        let has_start = times.from.is_some() || self.from_group.is_some();
         match (&self.group, defaults) {
             (Some(_), _) if self.stop_at_end => Ok(Extent::Backlog),
             // A member starts at the group's offsets, or as `auto.offset.reset` says.
             (Some(_), _) => Ok(Extent::Live(start)),
-            (None, Defaults::NewRecords) if !self.has_end() && times.from.is_none() => Ok(Extent::Live(start)),
+            (None, Defaults::NewRecords) if !self.has_end() && !has_start => Ok(Extent::Live(start)),
             (None, Defaults::NewRecords) if self.offset == Some(Offset::From(Start::Latest)) && self.has_end() => {
                 self.newest_by_offset(0, times, false)
             }
@@ -165,6 +177,29 @@ impl PositionArgs {
         ends_now || self.stop_at_end || self.until_time.is_some() || self.until_offset.is_some()
     }
 
+    /// The extent of `--latest`.
+    fn current_values(&self, times: Times) -> CliResult<Extent> {
+        const FROM_THE_END: &str = "--latest prints the current value of each key, so it cannot count records from \
+                                    the end; limit it with -n, or with a duration as in --last 10m";
+
+        let offset = match self.offset {
+            _ if self.last.and_then(Last::records).is_some() => return Err(CliError::usage(FROM_THE_END)),
+            Some(Offset::BeforeEnd(_) | Offset::From(Start::Latest)) => return Err(CliError::usage(FROM_THE_END)),
+            Some(Offset::From(start)) => start.offset(),
+            None => None,
+        };
+        self.check_offsets(offset)?;
+
+        Ok(Extent::Latest {
+            range: Range {
+                offset,
+                times,
+                stop_at_end: true,
+            },
+            until_offset: self.until_offset,
+        })
+    }
+
     /// The extent for an `--offset` that counts back from the end.
     fn newest_by_offset(&self, count: usize, times: Times, follows: bool) -> CliResult<Extent> {
         if self.until_offset.is_some() {
@@ -179,8 +214,7 @@ impl PositionArgs {
         Ok(Extent::Last { count, times, follows })
     }
 
-    /// Without an `offset`, the range starts at the oldest record.
-    fn range(&self, offset: Option<i64>, times: Times, stop_at_end: bool) -> CliResult<Extent> {
+    fn check_offsets(&self, offset: Option<i64>) -> CliResult {
         if offset.is_some() && self.partition.is_empty() {
             return Err(CliError::usage(
                 "each partition has its own offsets; choose one with --partition",
@@ -193,6 +227,12 @@ impl PositionArgs {
                 "--until-offset must be after --offset, and is itself left out",
             ));
         }
+        Ok(())
+    }
+
+    /// Without an `offset`, the range starts at the oldest record.
+    fn range(&self, offset: Option<i64>, times: Times, stop_at_end: bool) -> CliResult<Extent> {
+        self.check_offsets(offset)?;
 
         Ok(Extent::Range {
             range: Range {

@@ -397,6 +397,24 @@ impl Printer {
         }
     }
 
+    /// In a table, puts a label before the value of the next record.
+    pub fn label_next(&mut self, label: &'static str) {
+        if let Layout::Terminal(table) = &mut self.layout {
+            table.get_mut().label_next(label);
+        }
+    }
+
+    /// In a table, prints the row of a record with a label in place of its key and value.
+    ///
+    /// # Errors
+    /// A failed write.
+    pub fn print_label(&mut self, ui: &mut Ui, record: &Received<'_>, label: &str) -> std::io::Result<()> {
+        match &mut self.layout {
+            Layout::Terminal(table) => table.get_mut().write_label(record, label, ui.out()),
+            _ => Ok(()),
+        }
+    }
+
     fn has_lost_registry(&self) -> bool {
         !self.is_script
             && self

@@ -1,12 +1,14 @@
 //! Reads records and passes them to the printer (Kafka: `ConsoleConsumer.process`).
 
+mod keys;
+
 use std::collections::HashSet;
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
 use kt_client::consumer::{Assignment, Chunk, Consumer, Event};
-use kt_client::{ApiError, librdkafka};
+use kt_client::{ApiError, librdkafka, wording};
 use kt_formats::TopicPartition;
 use kt_frame::cluster::connect_deadline;
 use kt_frame::process::shutdown::{self, ShutdownSignal};
@@ -14,6 +16,7 @@ use kt_frame::process::system;
 use kt_frame::ui::count;
 use kt_frame::ui::progress::Work;
 use kt_frame::{CliError, CliResult, Ui};
+use kt_ops::records::committed;
 use kt_ops::records::last::{self, Wanted};
 use kt_ops::records::open_transactions::{HeldBack, Hidden, Released};
 use kt_ops::records::{
@@ -21,6 +24,7 @@ use kt_ops::records::{
 };
 use tokio::time::Instant;
 
+use self::keys::KeySearch;
 use super::backlog::Backlog;
 use super::printer::{PrintError, Printer};
 use super::source::{self, Source};
@@ -97,6 +101,7 @@ pub struct Session<'a> {
     /// The rest of a range, which is read after the records before its open transactions.
     hidden: Option<(Partitions, Hidden)>,
     held_back: Option<HeldBack>,
+    key_search: KeySearch,
 }
 
 impl<'a> Session<'a> {
@@ -118,11 +123,27 @@ impl<'a> Session<'a> {
             first_offsets: FirstOffsets::default(),
             hidden: None,
             held_back: None,
+            key_search: KeySearch::NotNarrowed,
         }
     }
 
     pub async fn run(mut self) -> Outcome {
-        let end = match self.open().await {
+        let mut end = self.read_once().await;
+        if matches!(end, End::Done) && self.widen_key_search() {
+            end = self.read_once().await;
+        }
+
+        Outcome {
+            end: self.check_completeness(end),
+            records: self.read,
+            incomplete_partitions: self.incomplete.len(),
+            lacks_only_deleted: self.lacks_only_deleted,
+            has_explained_emptiness: self.has_explained_emptiness,
+        }
+    }
+
+    async fn read_once(&mut self) -> End {
+        match self.open().await {
             Ok(mut consumer) => {
                 let is_deferred = consumer.commits() && self.printer.holds_output(self.ui);
                 if is_deferred {
@@ -142,20 +163,12 @@ impl<'a> Session<'a> {
                     end = self.print_deferred(end);
                 }
                 end = self.give_back_unread(end).await;
-                if Filter::ensure_judged(&self.printer.selection.filters).is_err() {
+                if self.ensure_judged().is_err() {
                     self.first_offsets.rewind(&consumer);
                 }
                 self.leave_group(consumer, end)
             }
             Err(end) => end,
-        };
-
-        Outcome {
-            end: self.check_completeness(end),
-            records: self.read,
-            incomplete_partitions: self.incomplete.len(),
-            lacks_only_deleted: self.lacks_only_deleted,
-            has_explained_emptiness: self.has_explained_emptiness,
         }
     }
 
@@ -165,19 +178,32 @@ impl<'a> Session<'a> {
             return end;
         }
 
-        if let Err(e) = Filter::ensure_judged(&self.printer.selection.filters) {
-            return End::Fatal(CliError::failed(e.to_string()));
+        if let Err(e) = self.ensure_judged() {
+            return End::Fatal(e);
         }
 
         // `--last` would have begun with other records.
         let has_enough = self.is_complete() && !matches!(self.source.reading.extent, Extent::Last { .. });
         match &self.held_back {
-            Some(held_back) if !has_enough => End::Fatal(CliError::failed(format!(
-                "{held_back}; try again when it has ended, or see '{}'",
-                self.ui.suggestion("transactions list")
-            ))),
+            Some(held_back) if !has_enough => self.fail_for(held_back),
             _ => end,
         }
+    }
+
+    fn fail_for(&self, held_back: &HeldBack) -> End {
+        End::Fatal(CliError::failed(format!(
+            "{held_back}; try again when it has ended, or see '{}'",
+            self.ui.suggestion("transactions list")
+        )))
+    }
+
+    /// Fails if the key or a filter could not be compared with any record.
+    fn ensure_judged(&self) -> CliResult {
+        if let Some(key) = &self.source.reading.key {
+            key.ensure_judged()?;
+        }
+
+        Filter::ensure_judged(&self.printer.selection.filters).map_err(|e| CliError::failed(e.to_string()))
     }
 
     /// Prints the output of all records while the consumer is still a member. If that fails, none of them is committed.
@@ -261,6 +287,10 @@ impl<'a> Session<'a> {
         match source.reading.extent {
             Extent::Live(start) => self.open_live(&topics, start).await,
             Extent::Range { range, until_offset } => self.open_range(&topics, range, until_offset).await,
+            Extent::Latest { range, until_offset } => {
+                self.print_latest(&topics, range, until_offset).await?;
+                Err(End::Done)
+            }
             Extent::Backlog => self.open_backlog(&topics).await,
             Extent::Last { count, times, follows } => self.print_last(&topics, count, times, follows).await,
         }
@@ -298,15 +328,11 @@ impl<'a> Session<'a> {
         range: Range,
         until_offset: Option<i64>,
     ) -> Result<Consumer, End> {
-        let (partitions, mut spans) = self.find_spans(topics, range).await?;
-
-        if let Some(until) = until_offset {
-            for span in &mut spans {
-                span.end = span.end.map(|end| end.min(until));
-            }
-        }
+        let (mut partitions, mut spans) = self.find_spans(topics, range).await?;
+        end_spans_at(&mut spans, until_offset);
 
         if range.stop_at_end {
+            self.narrow_to_key(&mut partitions, &mut spans).await;
             self.hidden = Hidden::of(&partitions, range.times, until_offset).map(|hidden| (partitions.clone(), hidden));
         } else {
             self.note(partitions.open_transactions())?;
@@ -390,7 +416,11 @@ impl<'a> Session<'a> {
 
     async fn find_spans(&mut self, topics: &[Topics], range: Range) -> Result<(Partitions, Vec<Span>), End> {
         let mut partitions = self.find_partitions(topics).await?;
-        let (spans, gaps) = range.spans(&mut partitions).await.map_err(failed)?;
+        let source = self.source;
+        let (spans, gaps) = match &source.reading.from_group {
+            Some(group) => self.find_unconsumed(&mut partitions, range, group).await?,
+            None => range.spans(&mut partitions).await.map_err(failed)?,
+        };
 
         for gap in &gaps {
             self.incomplete.extend(gap.partitions().iter().cloned());
@@ -404,6 +434,25 @@ impl<'a> Session<'a> {
         Ok((partitions, spans))
     }
 
+    async fn find_unconsumed(
+        &mut self,
+        partitions: &mut Partitions,
+        range: Range,
+        group: &str,
+    ) -> Result<(Vec<Span>, Vec<Gap>), End> {
+        let found = committed::spans(range, partitions, group).await.map_err(failed)?;
+
+        if !found.without_commit.is_empty() && self.key_search != KeySearch::Widened {
+            let place = if found.resets_to_latest { "end" } else { "oldest record" };
+            let listed = wording::list("partition", &found.without_commit);
+
+            self.note(Some(format!(
+                "note: group '{group}' has no committed offset in {listed}, so reading starts at the {place} there"
+            )))?;
+        }
+        Ok((found.spans, found.gaps))
+    }
+
     /// Returns a consumer for the records after the last ones, or the end if none are wanted.
     async fn print_last(
         &mut self,
@@ -412,10 +461,11 @@ impl<'a> Session<'a> {
         times: Times,
         follows: bool,
     ) -> Result<Consumer, End> {
-        let (partitions, mut spans) = self.find_spans(topics, Range { times, ..Range::ALL }).await?;
+        let (mut partitions, mut spans) = self.find_spans(topics, Range { times, ..Range::ALL }).await?;
         if follows || count == 0 {
             self.note(partitions.open_transactions())?;
         } else {
+            self.narrow_to_key(&mut partitions, &mut spans).await;
             self.extend_past_transactions(&partitions, &mut spans).await?;
         }
 
@@ -424,7 +474,14 @@ impl<'a> Session<'a> {
         } else {
             Wanted::InTotal(count)
         };
-        let search = last::find_in(partitions, spans, wanted, times, &self.printer.selection);
+        let search = last::find_by_key(
+            partitions,
+            spans,
+            wanted,
+            times,
+            self.raw_key(),
+            &self.printer.selection,
+        );
         let found = self
             .ui
             .waiting("looking for the last records", search)
@@ -453,7 +510,13 @@ impl<'a> Session<'a> {
 
         let partitions = self.source.partitions(topics).await.map_err(failed)?;
         if partitions.has_no_topic() {
-            self.ui.print_err("no topic matches --include").map_err(End::Fatal)?;
+            const NO_TOPIC: &str = "no topic matches --include, which has to match a whole name";
+
+            // An empty export would look like a complete one. A reader without an end waits for such a topic.
+            if self.source.reading.extent.has_end() {
+                return Err(End::Fatal(CliError::failed(NO_TOPIC)));
+            }
+            self.ui.print_err(NO_TOPIC).map_err(End::Fatal)?;
         }
         Ok(partitions)
     }
@@ -495,7 +558,7 @@ impl<'a> Session<'a> {
         let delivery = Delivery::new(&self.source.client.props);
         let mut last = Instant::now();
         let times = match self.source.reading.extent {
-            Extent::Range { range, .. } => range.times,
+            Extent::Range { range, .. } | Extent::Latest { range, .. } => range.times,
             Extent::Last { times, .. } => times,
             Extent::Live(_) | Extent::Backlog => Times::ALL,
         };
@@ -774,6 +837,10 @@ impl Sink for Session<'_> {
         is_flushed
     }
 
+    fn skips(&self, record: &Record<'_>) -> bool {
+        self.raw_key().is_some_and(|key| !key.matches(&record.received))
+    }
+
     fn looks_ahead(&self) -> bool {
         let has_many_left = self.records_left() >= super::drafts::RECORDS_PER_TASK as u64;
 
@@ -788,6 +855,14 @@ impl Sink for Session<'_> {
         }
 
         self.printer.look_ahead(self.ui, &records[..wanted as usize]);
+    }
+}
+
+fn end_spans_at(spans: &mut [Span], until_offset: Option<i64>) {
+    let Some(until) = until_offset else { return };
+
+    for span in spans {
+        span.end = span.end.map(|end| end.min(until));
     }
 }
 

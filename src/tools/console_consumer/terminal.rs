@@ -1,4 +1,5 @@
-//! Records for people to look at: a line for each, with larger JSON values indented below it.
+//! Records for people to look at: a line for each. A value that does not fit goes on the next line, and JSON that does
+//! not fit there either is indented.
 
 use std::io::{self, Write};
 
@@ -13,6 +14,9 @@ use super::safe_text;
 const MAX_COLUMN_WIDTH: usize = 24;
 /// On a narrower screen, a topic stands above its records, and not in a column.
 const MIN_WIDTH_FOR_TOPICS: usize = 120;
+
+/// How far a value below its record is indented.
+const INDENT_WIDTH: usize = 2;
 
 /// Where the records are shown.
 #[derive(Clone, Copy, Debug, Default)]
@@ -46,6 +50,7 @@ pub struct TerminalFormatter {
     started: bool,
     /// The last topic that was printed above its records.
     topic_above: String,
+    next_label: Option<&'static str>,
 }
 
 impl TerminalFormatter {
@@ -70,16 +75,66 @@ impl TerminalFormatter {
             columns,
             started: false,
             topic_above: String::new(),
+            next_label: None,
         }
+    }
+
+    /// Puts a label before the value of the next record.
+    pub fn label_next(&mut self, label: &'static str) {
+        self.next_label = Some(label);
     }
 
     /// # Errors
     /// A failed write.
     pub fn write(&mut self, r: &Received<'_>, out: &mut dyn Write) -> io::Result<()> {
-        let key = r.key.map(on_one_line);
+        let colour = self.screen.colour;
+        let (mut line, mut used) = self.cells(r, r.key);
+
+        if let Some(label) = self.next_label.take() {
+            let text = format!("({label})  ");
+            used += length(&text);
+            line.push_str(&paint(&text, style::BOLD, colour));
+        }
+        if !r.headers.is_empty() {
+            let text = format!("[{}]  ", headers(r));
+            used += length(&text);
+            line.push_str(&paint(&text, style::DIM, colour));
+        }
+
+        let value = match r.value {
+            None => paint("null", style::DIM, colour),
+            Some(value) => self.value(value, used),
+        };
+        if value.starts_with('\n') && self.screen.width.is_some() {
+            line.truncate(line.trim_end_matches(' ').len());
+        }
+        line.push_str(&value);
+
+        self.write_line(r, &line, out)
+    }
+
+    /// Writes the row of a record with a label in place of its key and value.
+    ///
+    /// # Errors
+    /// A failed write.
+    pub fn write_label(&mut self, r: &Received<'_>, label: &str, out: &mut dyn Write) -> io::Result<()> {
+        let (mut line, _) = self.cells(r, None);
+
+        push_painted(&mut line, &format!("({label})"), style::DIM, self.screen.colour);
+        self.write_line(r, &line, out)
+    }
+
+    /// Returns the columns before the value, and how many characters they take.
+    fn cells(&mut self, r: &Received<'_>, key: Option<&[u8]>) -> (String, usize) {
+        // A segment outside of its directory has no partition.
+        let partition = match r.partition {
+            0.. => r.partition.to_string(),
+            _ => "-".to_owned(),
+        };
+        let key = key.map(on_one_line);
         let mut cells = vec![
             time(r.timestamp),
-            r.partition.to_string(),
+            partition,
             r.offset.to_string(),
             key.unwrap_or_else(|| "-".to_owned()),
         ];
@@ -101,20 +156,11 @@ impl TerminalFormatter {
         for (column, cell) in self.columns.iter().zip(&cells) {
             used += column.push(&mut line, cell, column.style, colour);
         }
-        if !r.headers.is_empty() {
-            let text = format!("[{}]  ", headers(r));
-            used += length(&text);
-            line.push_str(&paint(&text, style::DIM, colour));
-        }
+        (line, used)
+    }
 
-        let value = match r.value {
-            None => paint("null", style::DIM, colour),
-            Some(value) => self.value(value, used),
-        };
-        if value.starts_with('\n') && self.screen.width.is_some() {
-            line.truncate(line.trim_end_matches(' ').len());
-        }
-        line.push_str(&value);
+    fn write_line(&mut self, r: &Received<'_>, line: &str, out: &mut dyn Write) -> io::Result<()> {
+        let colour = self.screen.colour;
 
         if !std::mem::replace(&mut self.started, true) {
             let mut headings = String::new();
@@ -133,21 +179,38 @@ impl TerminalFormatter {
 
     /// A value that follows `used` characters on its line.
     fn value(&self, value: &[u8], used: usize) -> String {
-        let colour = self.screen.colour;
         if let Some(json) = Json::read(value) {
-            let plain = json.print(Layout::OneLine, false);
-            return match self.screen.width {
-                Some(width) if used + length(&plain) > width => format!("\n  {}", json.print(Layout::Indented, colour)),
-                _ if colour => json.print(Layout::OneLine, colour),
-                _ => plain,
-            };
+            return self.json(&json, used);
         }
+
         let text = safe_text::field(value);
         match text.trim_end_matches('\n') {
             lines if lines.contains('\n') => format!("\n  {}", lines.replace('\n', "\n  ")),
             line if self.screen.width.is_some_and(|width| used + length(line) > width) => format!("\n  {line}"),
             line => line.to_owned(),
         }
+    }
+
+    fn json(&self, json: &Json<'_>, used: usize) -> String {
+        let colour = self.screen.colour;
+        let Some(width) = self.screen.width else {
+            return json.print(Layout::OneLine, colour);
+        };
+
+        let one_line = length(&json.print(Layout::OneLine, false));
+        if used + one_line <= width {
+            return json.print(Layout::OneLine, colour);
+        }
+
+        let room_below = width.saturating_sub(INDENT_WIDTH);
+        let layout = if one_line <= room_below {
+            Layout::OneLine
+        } else if length(&json.print(Layout::Compact, false)) <= room_below {
+            Layout::Compact
+        } else {
+            Layout::Indented
+        };
+        format!("\n  {}", json.print(layout, colour))
     }
 }
 
@@ -259,6 +322,27 @@ TIME                      PART  OFFSET  KEY      VALUE
     }
 
     #[test]
+    fn a_short_value_takes_one_more_line_at_most() {
+        let screen = Screen {
+            width: Some(80),
+            ..Screen::default()
+        };
+
+        let order = br#"{"id":17,"customer":"alice","total":12.5,"paid":false}"#;
+        let shown = print(screen, &[record(1, Some(b"order-17"), Some(order))]);
+        let below: Vec<&str> = shown.lines().skip(2).collect();
+        assert_eq!(
+            below,
+            [r#"  {"id": 17, "customer": "alice", "total": 12.5, "paid": false}"#]
+        );
+
+        let digits = format!("[{}]", ["1"; 27].join(","));
+        let shown = print(screen, &[record(1, None, Some(digits.as_bytes()))]);
+        let below: Vec<&str> = shown.lines().skip(2).collect();
+        assert_eq!(below, [format!("  {digits}")]);
+    }
+
+    #[test]
     fn what_does_not_fit_is_indented_below() {
         let screen = Screen {
             width: Some(60),
@@ -268,7 +352,11 @@ TIME                      PART  OFFSET  KEY      VALUE
         let shown = print(
             screen,
             &[
-                record(1, None, Some(br#"{"a":"long enough"}"#)),
+                record(
+                    1,
+                    None,
+                    Some(br#"{"a":"so long that it does not fit on a line of its own, either"}"#),
+                ),
                 record(2, None, Some(b"one\ntwo\n")),
             ],
         );
@@ -276,7 +364,14 @@ TIME                      PART  OFFSET  KEY      VALUE
 
         let lines: Vec<&str> = shown.lines().skip(2).collect();
         assert!(lines[0].starts_with("2023-"), "{shown}");
-        assert_eq!(lines[1..4], ["  {", "    \"a\": \"long enough\"", "  }"]);
+        assert_eq!(
+            lines[1..4],
+            [
+                "  {",
+                "    \"a\": \"so long that it does not fit on a line of its own, either\"",
+                "  }"
+            ]
+        );
         assert_eq!(lines[5..], ["  one", "  two"]);
     }
 }

@@ -1,5 +1,6 @@
 //! Records through the console tools: none is lost, changed, repeated or committed unread without a word.
 
+mod by_key;
 mod decoding;
 mod differential;
 mod distance;
@@ -8,6 +9,7 @@ mod endings;
 mod exports;
 mod failed_writes;
 mod failover;
+mod from_group;
 mod groups;
 mod in_flight;
 mod inputs;

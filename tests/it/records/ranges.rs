@@ -138,6 +138,10 @@ fn a_pattern_has_javas_syntax_and_leaves_out_internal_topics() {
         }
         b.ok(&format!("perf-test consumer --include {pattern} --num-records 1"), "");
     }
+
+    let unmatched = b.run("consume --include a", "");
+    assert_eq!(unmatched.exit, 1);
+    assert!(unmatched.err().contains("no topic matches"), "{}", unmatched.err());
 }
 
 #[test]

@@ -58,6 +58,8 @@ pub(crate) async fn consume(ui: &mut Ui, session: &Session, options: &Parsed, co
         subscription,
         partitions: Vec::from_iter(partition),
         extent: Extent::Live(start),
+        from_group: None,
+        key: None,
         max_messages: max_messages.clone().ok().flatten().and_then(|n| u64::try_from(n).ok()),
         timeout: timeout_ms
             .and_then(|ms| u64::try_from(ms).ok())

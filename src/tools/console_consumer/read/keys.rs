@@ -1,0 +1,146 @@
+//! Reads by key: only the partition of `--key`, and the current values of `--latest`.
+
+use kt_frame::CliError;
+use kt_frame::ui::count;
+use kt_ops::records::key::RawKey;
+use kt_ops::records::latest::{self, Query, Values};
+use kt_ops::records::open_transactions::Hidden;
+use kt_ops::records::{OwnedRecord, Partitions, Range, Sink, Span, Taken, Times, Topics};
+
+use super::{End, Session, end_spans_at, failed};
+
+/// Which partitions are searched for `--key`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum KeySearch {
+    NotNarrowed,
+    /// Only the one where the topic's partitioner puts the key.
+    Narrowed,
+    /// All, because that one does not have it.
+    Widened,
+}
+
+impl<'a> Session<'a> {
+    pub(super) fn raw_key(&self) -> Option<&'a RawKey> {
+        self.source.reading.key.as_ref()?.raw()
+    }
+
+    /// Only for a read that ends, because later records may go to any partition.
+    pub(super) async fn narrow_to_key(&mut self, partitions: &mut Partitions, spans: &mut Vec<Span>) {
+        let Some(key) = self.raw_key() else { return };
+
+        let has_whole_topics = self.source.reading.partitions.is_empty() && self.incomplete.is_empty();
+        if !has_whole_topics || self.key_search == KeySearch::Widened {
+            return;
+        }
+
+        let narrowing = key.narrow(partitions, spans);
+        if self.ui.waiting("looking for the key's partition", narrowing).await {
+            self.key_search = KeySearch::Narrowed;
+        }
+    }
+
+    /// Returns whether to read again. The partitioner is known only from a sample, which cannot prove a key absent.
+    pub(super) fn widen_key_search(&mut self) -> bool {
+        let is_missing = self.raw_key().is_some_and(|key| !key.is_found());
+        if self.key_search != KeySearch::Narrowed || !is_missing || self.is_complete() {
+            return false;
+        }
+
+        self.key_search = KeySearch::Widened;
+        true
+    }
+
+    /// Prints nothing unless the whole range can be read, because an unread record may replace any value.
+    pub(super) async fn print_latest(
+        &mut self,
+        topics: &[Topics],
+        range: Range,
+        until_offset: Option<i64>,
+    ) -> Result<(), End> {
+        let (mut partitions, mut spans) = self.find_spans(topics, range).await?;
+        if !self.incomplete.is_empty() {
+            self.has_explained_emptiness = true;
+            return Ok(());
+        }
+
+        end_spans_at(&mut spans, until_offset);
+        self.narrow_to_key(&mut partitions, &mut spans).await;
+
+        let until_time = Times {
+            from: None,
+            ..range.times
+        };
+        if let Some(hidden) = Hidden::of(&partitions, until_time, until_offset) {
+            self.await_transactions(hidden).await?.extend(&mut spans);
+        }
+        if let Some(held_back) = &self.held_back {
+            return Err(self.fail_for(held_back));
+        }
+
+        let query = Query {
+            times: range.times,
+            until_offset,
+            timeout: self.source.reading.timeout,
+        };
+        let search = latest::find(partitions, spans, self.raw_key(), query);
+        let found = self.ui.waiting("looking for the current values", search).await;
+        let mut values = found.map_err(failed)?;
+
+        self.report_keyless(&values)?;
+        self.print_values(&mut values).await?;
+
+        if values.split_keys > 0 {
+            self.note(Some(format!(
+                "note: found {} in more than one partition. The record with the newest timestamp counts, but \
+                 compaction keeps the others too",
+                count(values.split_keys as usize, "key")
+            )))?;
+        }
+        Ok(())
+    }
+
+    fn report_keyless(&mut self, values: &Values) -> Result<(), End> {
+        if values.keyless_records == 0 || self.raw_key().is_some() {
+            return Ok(());
+        }
+        if values.keyed_records == 0 {
+            return Err(End::Fatal(CliError::failed(
+                "--latest prints the current value of each key, but no record has a key; --last 10 prints the newest records",
+            )));
+        }
+
+        let records = count(values.keyless_records as usize, "record");
+        self.note(Some(format!("note: left out {records} without a key")))
+    }
+
+    async fn print_values(&mut self, values: &mut Values) -> Result<(), End> {
+        let mut signal = self.listen().map_err(End::Fatal)?;
+
+        while !self.is_complete() {
+            let batch = values.next_batch().map_err(failed)?;
+
+            if batch.is_empty() || !self.take_all(&batch) {
+                break;
+            }
+        }
+
+        if signal.is_requested() {
+            return Err(End::Fatal(signal.requested().await));
+        }
+        self.end.take().map_or(Ok(()), Err)
+    }
+
+    /// Returns whether more records are wanted.
+    fn take_all(&mut self, records: &[OwnedRecord]) -> bool {
+        if self.looks_ahead() {
+            self.look_ahead(records);
+        }
+
+        let wants_more = records
+            .iter()
+            .all(|record| record.with(|record| self.take(&record)) == Taken::Yes);
+
+        self.look_ahead(&[]);
+        wants_more
+    }
+}
