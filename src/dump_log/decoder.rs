@@ -9,6 +9,8 @@ use kt_formats::internal_topic::record::{group, share, txn};
 use kt_formats::internal_topic::{self as internal, RecordType, java_utf8, metadata};
 use kt_formats::wire::protocol::constant_name;
 
+use kt_ops::records::{self, Received};
+
 use super::text;
 use kt_formats::record::RecordError;
 
@@ -153,7 +155,8 @@ impl Decoder {
         Ok(())
     }
 
-    pub(super) fn changes_text(self) -> bool {
+    /// Whether keys and values read differently than their bytes do as text.
+    pub fn changes_text(self) -> bool {
         !matches!(
             self,
             Decoder::Classes {
@@ -233,6 +236,36 @@ impl Decoder {
             Decoder::ClusterMetadata => Ok((None, Some(cluster_metadata(fields)))),
             Decoder::RemoteLogMetadata => Ok((None, Some(DecodedField::Text(remote_log::describe(fields))))),
         }
+    }
+}
+
+impl records::Decoder for Decoder {
+    fn decode(&self, record: &Received<'_>, then: &mut dyn FnMut(&Received<'_>)) -> Result<(), String> {
+        let fields = Fields {
+            offset: record.offset,
+            key: record.key,
+            value: record.value,
+            ..Fields::default()
+        };
+        let (key, value) = self
+            .json(&fields)
+            .map_err(|why| format!("cannot decode the record at offset {}: {why}", record.offset))?;
+
+        let key = key.map(text_of);
+        let value = value.map(text_of);
+        then(&Received {
+            key: key.as_deref().map(str::as_bytes),
+            value: value.as_deref().map(str::as_bytes),
+            ..record.clone()
+        });
+        Ok(())
+    }
+}
+
+fn text_of(json: Value) -> String {
+    match json {
+        Value::String(text) => text,
+        other => other.to_string(),
     }
 }
 

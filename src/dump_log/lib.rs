@@ -24,6 +24,7 @@ pub mod salvage;
 mod scan;
 mod search;
 mod selection;
+mod shown;
 mod text;
 pub mod verify;
 
@@ -42,6 +43,7 @@ pub use json::Writer as Json;
 use report::Report;
 pub use search::has_segments;
 pub use selection::Selection;
+pub use shown::{Remark, Shown, partition_at};
 
 pub type Result<T = (), E = Error> = std::result::Result<T, E>;
 
@@ -63,6 +65,9 @@ pub enum Error {
         .0.display()
     )]
     NoSegments(PathBuf),
+    /// It ends a dump from within, which then succeeds.
+    #[error("the requested number of records has been printed")]
+    LimitReached,
     /// In the words of Kafka's tool.
     #[error("{0}")]
     Failed(String),
@@ -91,6 +96,12 @@ pub trait Terminal {
     /// It cannot be opened again.
     fn out_file(&self) -> io::Result<Option<OutFile>>;
 
+    /// Gets each selected record if [`Options::passes_records`] is set. Returns whether it has printed the record.
+    ///
+    /// # Errors
+    /// It cannot be decoded or written.
+    fn record(&mut self, shown: &Shown) -> Result<bool>;
+
     /// Prints a line that is not data.
     ///
     /// # Errors
@@ -116,6 +127,9 @@ pub struct Options {
     pub print_data: bool,
     pub deep: bool,
     pub skip_record_metadata: bool,
+    /// Passes the records of segments to [`Terminal::record`], and prints no text.
+    pub passes_records: bool,
+    pub max_records: Option<u64>,
     /// Compares indexes with their logs, and prints no entries.
     pub verify_only: bool,
     pub sanity_only: bool,
@@ -135,6 +149,8 @@ pub struct Dump<'a> {
     json: Option<Json>,
     /// The directory of the last segment, and its log start offset.
     log_start: Option<(PathBuf, Option<i64>)>,
+    /// How many more records may be printed.
+    records_left: Option<u64>,
 }
 
 impl std::fmt::Debug for Dump<'_> {
@@ -150,6 +166,7 @@ impl<'a> Dump<'a> {
     pub fn new(terminal: &'a mut dyn Terminal, options: Options, json: Option<Json>) -> Self {
         Self {
             terminal,
+            records_left: options.max_records,
             options,
             report: Report::default(),
             buffer: Vec::new(),
@@ -176,12 +193,26 @@ impl<'a> Dump<'a> {
             json.finish(&mut self.buffer);
         }
 
-        self.flush().and(end)
+        match end {
+            Err(Error::LimitReached) => self.flush(),
+            end => self.flush().and(end),
+        }
     }
 
-    /// Prints a line of text, except in JSON output.
+    fn prints_text(&self) -> bool {
+        self.json.is_none() && !self.options.passes_records
+    }
+
+    fn ensure_below_limit(&self) -> Result {
+        if self.records_left == Some(0) {
+            return Err(Error::LimitReached);
+        }
+        Ok(())
+    }
+
+    /// Prints a line, if the output is Kafka's text.
     fn print_line(&mut self, line: std::fmt::Arguments<'_>) {
-        if self.json.is_none() {
+        if self.prints_text() {
             let _ = writeln!(self.buffer, "{line}");
         }
     }

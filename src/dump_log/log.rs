@@ -17,7 +17,7 @@ use super::render::{Offsets, Piece, Renderer, View};
 use super::salvage::{self, Transactions};
 use super::scan::Run;
 use super::search::is_preallocated_from;
-use super::{Dump, base_offset};
+use super::{Dump, base_offset, partition_at};
 
 /// Digits of the offset and epoch in a KRaft snapshot's file name.
 const OFFSET_WIDTH: usize = 20;
@@ -73,23 +73,29 @@ impl Dump<'_> {
             self.terminal.warn_of_damage(file, bad_checksums)?;
         }
 
-        let trailing = rendered?;
-        for note in view.marker.iter().flat_map(Marker::notes) {
-            self.print_err(&note)?;
+        if view.json && matches!(rendered, Ok(_) | Err(Error::LimitReached)) {
+            for note in view.marker.iter().flat_map(Marker::notes) {
+                self.print_err(&note)?;
+            }
         }
+
+        let trailing = rendered?;
         if trailing > 0 && max_bytes == i32::MAX {
-            match self.json {
-                None => self.print_line(format_args!("Found {trailing} invalid bytes at the end of {file_name}")),
-                Some(_) => self.print_err(&format!("Found {trailing} invalid bytes at the end of {file_name}"))?,
+            let line = format!("Found {trailing} invalid bytes at the end of {file_name}");
+
+            if self.prints_text() {
+                self.print_line(format_args!("{line}"));
+            } else {
+                self.print_err(&line)?;
             }
         }
         Ok(())
     }
 
-    /// `None` if the output is not one that can be imported.
+    /// `None` if the output has no marks.
     fn marker(&mut self, file: &Path) -> Option<Marker> {
         let name = file.to_string_lossy();
-        if self.json.is_none() || !self.options.deep || name.ends_with(".checkpoint") {
+        if self.prints_text() || !self.options.deep || name.ends_with(".checkpoint") {
             return None;
         }
 
@@ -150,6 +156,8 @@ impl Dump<'_> {
             selection: self.options.selection.clone(),
             decoder: self.options.decoder.clone().map_err(Error::Failed)?,
             json: self.json.is_some(),
+            passed_as: self.options.passes_records.then(|| partition_at(Path::new(file))),
+            notes_record_ends: self.records_left.is_some(),
             file: file.to_owned(),
             salvaged: None,
             first_offset: i64::MIN,
@@ -159,6 +167,7 @@ impl Dump<'_> {
 
     /// Prints all batches. Returns how many bytes before `end` are not a whole batch.
     fn render(&mut self, batches: BatchCursor<'_>, end: u64, view: &View, bad_checksums: &mut u64) -> Result<u64> {
+        self.ensure_below_limit()?;
         self.flush()?;
         self.terminal.out().flush()?;
         keep_freed_memory();
@@ -181,7 +190,11 @@ impl Dump<'_> {
     /// Writes the pieces in file order.
     fn collect(&mut self, queue: Receiver<Queued>, size: u64, view: &View, bad_checksums: &mut u64) -> Result<u64> {
         let show_progress = self.terminal.progress(size, true);
-        let mut blocks = self.terminal.out_file()?.map(Blocks::new);
+        let mut blocks = self
+            .terminal
+            .out_file()?
+            .filter(|_| view.passed_as.is_none())
+            .map(Blocks::new);
         let mut last_offset = -1;
         let end = queue.into_iter().find_map(|next| match next {
             Queued::End(end) => Some(end.map_err(Error::from)),
@@ -197,12 +210,25 @@ impl Dump<'_> {
         drop(show_progress);
         // Keep the output from before a failure.
         let written = blocks.map_or(Ok(()), Blocks::finish);
-        let end = end.unwrap_or_else(|| Err(Error::failed("the log reader stopped unexpectedly")))?;
-        written?;
-        Ok(end)
+        let end = end.unwrap_or_else(|| Err(Error::failed("the log reader stopped unexpectedly")));
+        if matches!(end, Ok(_) | Err(Error::LimitReached)) {
+            written?;
+        }
+        end
     }
 
-    fn piece(&mut self, piece: Piece, view: &View, blocks: Option<&mut Blocks>, last_offset: &mut i64) -> Result {
+    fn piece(&mut self, mut piece: Piece, view: &View, blocks: Option<&mut Blocks>, last_offset: &mut i64) -> Result {
+        for shown in &piece.records {
+            if self.terminal.record(shown)? {
+                self.records_left = self.records_left.map(|left| left - 1);
+                self.ensure_below_limit()?;
+            }
+        }
+
+        if let Some(left) = &mut self.records_left {
+            *left -= piece.keep_records(*left);
+        }
+
         let text = match &mut self.json {
             None => piece.text,
             Some(json) => {
@@ -217,6 +243,8 @@ impl Dump<'_> {
         if view.salvaged.is_none() {
             self.note_gaps(&piece.offsets, view, last_offset);
         }
+
+        self.ensure_below_limit()?;
         piece.failure.map_or(Ok(()), Err)
     }
 

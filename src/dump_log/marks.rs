@@ -1,4 +1,4 @@
-//! Marks the records of a JSON dump that no `read_committed` consumer gets, so that an import can skip them.
+//! Marks the records that no `read_committed` consumer gets, so that an import can skip them, and a table can label them.
 
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;

@@ -5,15 +5,17 @@ use std::sync::Arc;
 use std::sync::mpsc::SyncSender;
 
 use crate::{Error, Result};
+use kt_formats::TopicPartition;
 use kt_formats::log::inspect::{FileBatch, Format};
 use kt_formats::record::legacy::LegacyBatch;
-use kt_formats::record::{Batch, Compression, Record};
+use kt_formats::record::{Batch, BatchHeader, Compression, Record};
 use kt_java::output::Older;
 
 use super::decoder::{Decoder, Fields};
 use super::marks::{Marker, Marks};
 use super::salvage::Transactions;
 use super::selection::{Selection, received};
+use super::shown::Shown;
 use super::{json, text};
 
 /// Text is sent on once it exceeds this many bytes.
@@ -32,6 +34,10 @@ pub(super) struct View {
     pub(super) decoder: Decoder,
     /// Print JSON lines, not text.
     pub(super) json: bool,
+    /// Pass the records on as those of this partition, and print nothing.
+    pub(super) passed_as: Option<TopicPartition>,
+    /// Whether the number of records is limited.
+    pub(super) notes_record_ends: bool,
     /// The file's name, for JSON and for errors.
     pub(super) file: String,
     /// For `--salvage`, the transactions to leave out.
@@ -41,10 +47,28 @@ pub(super) struct View {
     pub(super) marker: Option<Marker>,
 }
 
+impl View {
+    fn marks(&self, batch: &BatchHeader, offset: i64) -> Result<Marks> {
+        match &self.marker {
+            Some(marker) => marker.marks(batch, offset),
+            None => Ok(Marks::default()),
+        }
+    }
+
+    fn is_deleted(&self, offset: i64) -> bool {
+        self.marker.as_ref().is_some_and(|marker| marker.is_deleted(offset))
+    }
+}
+
 /// A piece of the output, and what was found in its batches.
 #[derive(Debug)]
 pub(super) struct Piece {
     pub(super) text: Vec<u8>,
+    /// Where each record ends in `text`, if [`View::notes_record_ends`] is set.
+    record_ends: Vec<usize>,
+    /// These take the place of `text` if they are passed on.
+    pub(super) records: Vec<Shown>,
+    record_bytes: usize,
     pub(super) offsets: Offsets,
     pub(super) bad_checksums: u64,
     /// Why the output ends here.
@@ -57,10 +81,36 @@ impl Default for Piece {
         const LAST_LINE: usize = 16 << 10;
         Piece {
             text: Vec::with_capacity(PIECE_BYTES + LAST_LINE),
+            record_ends: Vec::new(),
+            records: Vec::new(),
+            record_bytes: 0,
             offsets: Offsets::default(),
             bad_checksums: 0,
             failure: None,
         }
+    }
+}
+
+impl Piece {
+    fn size_in_bytes(&self) -> usize {
+        self.text.len() + self.record_bytes
+    }
+
+    fn push(&mut self, shown: Shown) {
+        self.record_bytes += shown.size_in_bytes();
+        self.records.push(shown);
+    }
+
+    /// Cuts the text after `limit` records, which must not be 0. Returns how many it then has.
+    pub(super) fn keep_records(&mut self, limit: u64) -> u64 {
+        // The last records of a damaged batch may have been taken back.
+        self.record_ends.retain(|end| *end <= self.text.len());
+
+        let count = (self.record_ends.len() as u64).min(limit);
+        if count == limit {
+            self.text.truncate(self.record_ends[count as usize - 1]);
+        }
+        count
     }
 }
 
@@ -124,7 +174,7 @@ impl<'a> Renderer<'a> {
     pub(super) fn batch(&mut self, batch: &FileBatch<'_>) -> bool {
         let end = self
             .try_batch(batch)
-            .and_then(|()| match self.piece.text.len() > PIECE_BYTES {
+            .and_then(|()| match self.piece.size_in_bytes() > PIECE_BYTES {
                 true => self.flush(),
                 false => Ok(()),
             });
@@ -156,7 +206,7 @@ impl<'a> Renderer<'a> {
         self.is_valid = batch.is_valid();
         self.piece.bad_checksums += u64::from(!self.is_valid);
         let start = self.piece.text.len();
-        if !self.view.json {
+        if !self.view.json && self.view.passed_as.is_none() {
             self.position = batch.position;
             text::batch(&mut self.piece.text, batch, self.is_valid)?;
         } else if !self.view.deep {
@@ -205,7 +255,7 @@ impl<'a> Renderer<'a> {
                     .view
                     .selection
                     .includes_record(&batch.header, &record, self.view.decoder)?;
-            if is_selected && self.piece.text.len() > flush_above {
+            if is_selected && self.piece.size_in_bytes() > flush_above {
                 self.flush()?;
             }
             mark = self.piece.text.len();
@@ -213,7 +263,10 @@ impl<'a> Renderer<'a> {
             self.piece.offsets.note(record.offset);
             if is_selected {
                 shown = true;
-                let Err(e) = self.record(batch, &record) else { continue };
+                let Err(e) = self.record(batch, &record) else {
+                    self.end_record();
+                    continue;
+                };
                 // Kafka has read ahead by now: all of a compressed batch, otherwise the bytes after the last record. An
                 // error there comes first.
                 while (compressed || count == batch.header.record_count)
@@ -230,7 +283,21 @@ impl<'a> Renderer<'a> {
         Ok(shown)
     }
 
+    fn end_record(&mut self) {
+        if self.view.notes_record_ends && self.view.passed_as.is_none() {
+            self.piece.record_ends.push(self.piece.text.len());
+        }
+    }
+
     fn record(&mut self, batch: &Batch<'_>, record: &Record<'_>) -> Result {
+        if let Some(partition) = &self.view.passed_as {
+            let marks = self.view.marks(&batch.header, record.offset)?;
+
+            self.piece
+                .push(Shown::of(partition, &batch.header, record, self.is_valid, marks)?);
+            return Ok(());
+        }
+
         let fields = Fields {
             offset: record.offset,
             key: record.key,
@@ -261,10 +328,7 @@ impl<'a> Renderer<'a> {
         let out = &mut self.piece.text;
         reserve(out, self.view, record.offset, record.size_in_bytes)?;
         if self.view.json {
-            let marks = match &self.view.marker {
-                Some(marker) => marker.marks(header, record.offset)?,
-                None => Marks::default(),
-            };
+            let marks = self.view.marks(header, record.offset)?;
 
             let start = out.len();
             return json::record_line(out, self.view, header, record, fields, self.is_valid, marks)
@@ -302,26 +366,34 @@ impl<'a> Renderer<'a> {
             {
                 return Ok(());
             }
-            if self.piece.text.len() > PIECE_BYTES {
+            if self.piece.size_in_bytes() > PIECE_BYTES {
                 self.flush()?;
             }
             shown = true;
+
+            if let Some(partition) = &self.view.passed_as {
+                let marks = Marks {
+                    is_deleted: self.view.is_deleted(record.offset),
+                    ..Marks::default()
+                };
+
+                self.piece
+                    .push(Shown::of_legacy(partition, kind, &record, self.is_valid, marks)?);
+                return Ok(());
+            }
+
             let prefix = self.prefix();
             let out = &mut self.piece.text;
             let size = |field: Result<Option<&[u8]>, _>| field.ok().flatten().map_or(0, <[u8]>::len);
             reserve(out, self.view, record.offset, size(record.key()) + size(record.value()))?;
             if self.view.json {
                 let mut object = json::legacy_record(batch, &record, self.is_valid, self.view.decoder)?;
-                if self
-                    .view
-                    .marker
-                    .as_ref()
-                    .is_some_and(|marker| marker.is_deleted(record.offset))
-                {
+                if self.view.is_deleted(record.offset) {
                     object["is_deleted"] = true.into();
                 }
 
                 json::line(out, &self.view.file, object);
+                self.end_record();
                 return Ok(());
             }
             if !self.view.skip_record_metadata {
@@ -346,6 +418,7 @@ impl<'a> Renderer<'a> {
                 }
             }
             out.push(b'\n');
+            self.end_record();
             Ok(())
         })?;
         Ok(shown)

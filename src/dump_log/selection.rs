@@ -6,9 +6,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use kt_formats::record::legacy::LegacyRecord;
 use kt_formats::record::{BatchHeader, Header, Record};
 use kt_ops::records::{self, Filter, Received};
-use serde_json::Value;
 
-use crate::decoder::{Decoder, Fields};
+use crate::decoder::Decoder;
 use crate::{Error, Result};
 
 /// Bounds and filters. A record must match all of them.
@@ -89,38 +88,17 @@ impl Selection {
 
     /// A record that cannot be decoded matches, so that printing it reports the error.
     fn matches(&self, record: &Received<'_>, decoder: Decoder) -> Result<bool, String> {
-        if decoder.changes_text() {
-            return self.matches_decoded(record, decoder);
-        }
-        let Some(schemas) = &self.schemas else {
-            return Filter::test_all(&self.filters, record);
+        let decoder: &dyn records::Decoder = match &self.schemas {
+            _ if decoder.changes_text() => &decoder,
+            Some(schemas) => &**schemas,
+            None => return Filter::test_all(&self.filters, record),
         };
+
         let mut matches = Ok(true);
-        let _ = schemas.decode(record, &mut |decoded| {
+        let _ = decoder.decode(record, &mut |decoded| {
             matches = Filter::test_all(&self.filters, decoded)
         });
         matches
-    }
-
-    fn matches_decoded(&self, record: &Received<'_>, decoder: Decoder) -> Result<bool, String> {
-        let fields = Fields {
-            offset: record.offset,
-            key: record.key,
-            value: record.value,
-            ..Fields::default()
-        };
-        let Ok((key, value)) = decoder.json(&fields) else {
-            return Ok(true);
-        };
-
-        let key = key.map(text_of);
-        let value = value.map(text_of);
-        let decoded = Received {
-            key: key.as_deref().map(str::as_bytes),
-            value: value.as_deref().map(str::as_bytes),
-            ..record.clone()
-        };
-        Filter::test_all(&self.filters, &decoded)
     }
 
     /// Like [`Selection::includes_record`], for records of magic 0 and 1, which have neither headers nor a producer id.
@@ -144,13 +122,6 @@ impl Selection {
 
     fn in_bounds(&self, offset: i64, timestamp: i64) -> bool {
         self.offsets.contains(&offset) && self.times.contains(&timestamp)
-    }
-}
-
-fn text_of(json: Value) -> String {
-    match json {
-        Value::String(text) => text,
-        other => other.to_string(),
     }
 }
 

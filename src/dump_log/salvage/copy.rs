@@ -32,7 +32,11 @@ pub enum CopyError {
     MetadataLog,
     #[error("{} exists already. Choose another directory for --copy-to", .0.display())]
     Exists(PathBuf),
-    #[error("{} is inside a log directory, where it would keep Kafka from starting. Choose one outside", .0.display())]
+    #[error(
+        "the copy would be inside a log directory, in {}, where it can keep Kafka from starting. Choose a directory \
+         outside for --copy-to, and move the copy into place afterwards",
+        .0.display()
+    )]
     InsideLogDir(PathBuf),
     #[error("cannot write the copy to {}: {source}", .dir.display())]
     Write { dir: PathBuf, source: LogError },
@@ -44,8 +48,6 @@ pub struct Copy {
     pub dir: PathBuf,
     /// A KRaft broker sets a directory without the topic's id aside.
     pub has_topic_id: bool,
-    /// Kafka does not start if a node has a partition in two of its log directories.
-    pub is_in_log_dir: bool,
 }
 
 impl Salvage {
@@ -59,8 +61,8 @@ impl Salvage {
             return Err(CopyError::Exists(dir));
         }
 
-        // The directory may be a log directory itself, but none may be above it.
-        if verify::log_dir_above(parent).is_some() {
+        // Kafka does not start if a node has a partition twice, or if a log directory has a directory of another name.
+        if parent.join(META_PROPERTIES_FILE).exists() || verify::log_dir_above(parent).is_some() {
             return Err(CopyError::InsideLogDir(parent.to_owned()));
         }
         Ok(dir)
@@ -79,7 +81,6 @@ impl Salvage {
             Ok(()) => Ok(Copy {
                 dir,
                 has_topic_id: topic_id.is_some(),
-                is_in_log_dir: parent.join(META_PROPERTIES_FILE).exists(),
             }),
             Err(source) => Err(CopyError::Write { dir, source }),
         }

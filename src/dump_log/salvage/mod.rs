@@ -350,7 +350,7 @@ fn skip_below(path: &Path, run: &mut Run, offset: i64) -> Result {
 }
 
 /// Also understands the names of directories that were set aside, such as `orders-0.bak`.
-fn partition_of(dir: &Path) -> Option<TopicPartition> {
+pub(crate) fn partition_of(dir: &Path) -> Option<TopicPartition> {
     let named = verify::named(dir);
     let name = name_of(&named);
 

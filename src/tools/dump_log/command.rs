@@ -6,13 +6,14 @@ use std::sync::Arc;
 
 use chrono::{DateTime, Utc};
 use clap::ArgGroup;
+use kt_client::props::Properties;
 use kt_dump_log::salvage::Extras;
 use kt_dump_log::{Decoder, Options, Plain, Selection};
 use kt_frame::args::byte_size;
 use kt_frame::args::kind::OptionKind;
 use kt_frame::args::time::parse_time;
 use kt_frame::args::tool::Purpose;
-use kt_frame::args::values;
+use kt_frame::args::values::{self, InvalidValue};
 use kt_frame::cluster::route::RouteArgs;
 use kt_frame::cluster::{Choice, ConnectionOptions, Session};
 use kt_frame::definition::{Command, Effect, Verb};
@@ -22,7 +23,11 @@ use kt_frame::{CliError, CliResult, Ui};
 use kt_lines::format::{Formats, Setup, Unspecified};
 use kt_ops::records::{self, Filter};
 
+use super::records::RecordStyle;
 use super::{Action, DumpLog, Paths, STRING_DECODER, shapes};
+use crate::console_consumer::Start;
+use crate::console_consumer::position::Offset;
+use crate::console_consumer::printer::Printing;
 use crate::dump_log;
 
 pub(crate) static COMMAND: Command = Command {
@@ -33,6 +38,10 @@ pub(crate) static COMMAND: Command = Command {
     purpose: Purpose::Files,
     examples: &[
         ("kt dump-log --print-data-log FILE", "Print every record of a segment"),
+        (
+            r"kt dump-log DIRECTORY -O 100 -n 5 -f '%o %k %s\n'",
+            "Print five records of a partition",
+        ),
         (
             "kt dump-log --verify DIRECTORY",
             "Tell what Kafka does when it starts on a log directory",
@@ -52,6 +61,9 @@ pub(crate) static COMMAND: Command = Command {
     ..Command::of::<Args>()
 };
 
+/// The options with which no record is printed.
+const NOT_ABOUT_RECORDS: [&str; 4] = ["verify", "copy_to", "verify_index_only", "index_sanity_check"];
+
 #[derive(Debug, clap::Args)]
 #[command(group(ArgGroup::new("input").required(true).multiple(true).args(["paths", "files"])))]
 struct Args {
@@ -70,6 +82,15 @@ struct Args {
     /// Leave out the records' metadata, and control records.
     #[arg(long)]
     skip_record_metadata: bool,
+    /// Exit after this many records.
+    #[arg(short = 'n', long, value_name = "N", value_parser = values::whole_number::<u64>, allow_negative_numbers = true)]
+    #[arg(conflicts_with_all = NOT_ABOUT_RECORDS)]
+    count: Option<u64>,
+    /// Print records as kt consume does: %t topic, %p partition, %o offset, %T timestamp, %d its date and time, %k key, %s
+    /// value, %h headers, %K and %S sizes. Leaves out the records that consumers do not get.
+    #[arg(short, long, value_name = "FORMAT", allow_hyphen_values = true)]
+    #[arg(conflicts_with_all = NOT_ABOUT_RECORDS, conflicts_with_all = ["output", "jq"])]
+    format: Option<String>,
 
     /// Check the files and their CRCs, and tell what Kafka does when it starts on them. Give the server.properties of a node, or all its
     /// log directories.
@@ -81,7 +102,7 @@ struct Args {
     salvage: bool,
     /// With --salvage, write a repaired copy of each partition into this directory instead.
     #[arg(long, value_name = "DIRECTORY", requires = "salvage", help_heading = "Damage")]
-    #[arg(conflicts_with_all = ["from_offset", "to_offset", "from_time", "to_time", "filter", "key", "producer_id"])]
+    #[arg(conflicts_with_all = ["from_offset", "to_offset", "from_time", "to_time", "last", "filter", "key", "producer_id"])]
     copy_to: Option<PathBuf>,
     /// With --salvage, also print the records of aborted and unfinished transactions.
     #[arg(long, requires = "salvage", conflicts_with = "copy_to", help_heading = "Damage")]
@@ -91,20 +112,12 @@ struct Args {
     deleted: bool,
 
     /// Skip records below this offset.
-    #[arg(
-        long,
-        value_name = "OFFSET",
-        allow_negative_numbers = true,
-        help_heading = "Selection"
-    )]
+    #[arg(short = 'O', long, visible_alias = "offset", value_name = "OFFSET", value_parser = parse_start)]
+    #[arg(allow_negative_numbers = true, help_heading = "Selection")]
     from_offset: Option<i64>,
     /// Skip records at or above this offset.
-    #[arg(
-        long,
-        value_name = "OFFSET",
-        allow_negative_numbers = true,
-        help_heading = "Selection"
-    )]
+    #[arg(long, visible_alias = "until-offset", value_name = "OFFSET", value_parser = values::whole_number::<i64>)]
+    #[arg(allow_negative_numbers = true, help_heading = "Selection")]
     to_offset: Option<i64>,
     /// Skip records before this time: 2026-11-21T09:00:00Z, '2h ago'.
     #[arg(long, value_name = "TIME", add = OptionKind::Time, help_heading = "Selection")]
@@ -191,6 +204,8 @@ struct Request {
     dump: DumpLog,
     formats: Formats,
     registry: RegistryArgs,
+    /// `None` unless records are printed as a consumer prints them.
+    printing: Option<Printing>,
 }
 
 impl Verb for Args {
@@ -205,9 +220,13 @@ impl Verb for Args {
         self.filter.extend(self.key.as_ref().map(|key| format!("key={key}")));
 
         let action = self.action();
-        let prints_salvaged_data = matches!(action, Action::Salvage(_)) && !self.deep_iteration;
         let formats = self.formats.read()?;
-        let print_data = self.print_data_log || self.decoders.is_given() || formats.has_any() || prints_salvaged_data;
+        let prints_data_by_default = matches!(action, Action::Salvage(_)) || self.count.is_some();
+        let print_data = self.print_data_log
+            || self.decoders.is_given()
+            || formats.has_any()
+            || self.format.is_some()
+            || (prints_data_by_default && !self.deep_iteration);
         let filters = self
             .filter
             .iter()
@@ -232,6 +251,8 @@ impl Verb for Args {
             // A batch's header has only its largest timestamp, so these selections must look at each record.
             deep: print_data || self.deep_iteration || self.to_time.is_some() || !self.filter.is_empty(),
             skip_record_metadata: self.skip_record_metadata,
+            passes_records: false,
+            max_records: self.count,
             verify_only: self.verify_index_only,
             sanity_only: self.index_sanity_check,
             selection: Arc::new(selection),
@@ -240,29 +261,62 @@ impl Verb for Args {
             decoder: self.decoders.decoder(),
         };
 
+        let printing = self.printing(ui, print_data)?;
         let listed = self.files.iter().flat_map(|list| kt_dump_log::split_commas(list));
         let dump = DumpLog {
             paths: Paths::Checked(listed.chain(self.paths).collect()),
             action,
             options,
+            record_style: None,
         };
 
         Ok(Request {
             dump,
             formats,
             registry: self.registry,
+            printing,
         })
     }
 
-    async fn run(ui: &mut Ui, session: &Session, mut request: Request) -> CliResult {
-        let selection = Arc::get_mut(&mut request.dump.options.selection).expect("nothing shares it yet");
-        selection.schemas = request.registry.decoder(ui, session, &request.formats)?;
+    async fn run(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
+        let Request {
+            mut dump,
+            formats,
+            registry,
+            printing,
+        } = request;
+        let props = registry.props(ui, session, &formats)?;
 
-        dump_log::run(ui, request.dump)
+        // A printer decodes the records that it gets, so the engine then needs a decoder only for filters.
+        let selection = Arc::get_mut(&mut dump.options.selection).expect("nothing shares it yet");
+        if printing.is_none() || !selection.filters.is_empty() {
+            selection.schemas = schema_decoder(ui, &formats, &props, printing.is_some())?;
+        }
+
+        dump.record_style = printing.map(|printing| RecordStyle {
+            printing: Printing { formats, ..printing },
+            props,
+        });
+        dump_log::run(ui, dump)
     }
 }
 
 impl Args {
+    /// Returns `None` for Kafka's text and for JSON.
+    fn printing(&self, ui: &Ui, print_data: bool) -> CliResult<Option<Printing>> {
+        if let Some(text) = &self.format {
+            return Ok(Some(Printing {
+                template: Some(Printing::template(ui, text)?),
+                ..Printing::default()
+            }));
+        }
+
+        // These ask for metadata and checks that only Kafka's text has.
+        let wants_metadata = (self.deep_iteration && !print_data) || self.verify_index_only || self.index_sanity_check;
+
+        Ok((ui.format() == Format::Table && !wants_metadata).then(Printing::default))
+    }
+
     fn action(&self) -> Action {
         match &self.copy_to {
             Some(dir) => Action::Copy(dir.clone()),
@@ -343,10 +397,10 @@ impl DecoderArgs {
 }
 
 impl RegistryArgs {
-    /// Returns `None` if keys and values are left as they are.
-    fn decoder(&self, ui: &Ui, session: &Session, formats: &Formats) -> CliResult<Option<Box<dyn records::Decoder>>> {
-        if !formats.has_any() {
-            return Ok(None);
+    /// A dump that needs no schema works whatever the state of the contexts is.
+    fn props(&self, ui: &Ui, session: &Session, formats: &Formats) -> CliResult<Properties> {
+        if !formats.has_any() && self.context.is_none() {
+            return Ok(Properties::new());
         }
 
         let given = ConnectionOptions {
@@ -354,12 +408,39 @@ impl RegistryArgs {
             ..ConnectionOptions::default()
         };
         let choice = Choice::in_context(ui, session, self.context.as_deref(), given)?;
-        let setup = Setup {
-            is_for_people: ui.out_is_for_people() && !ui.wants_data(),
-            ..formats::setup(formats, choice.props())
-        };
 
-        formats::decoder(ui, setup, Unspecified::AsIs)
+        Ok(choice.props().clone())
+    }
+}
+
+/// Returns `None` if keys and values are left as they are.
+fn schema_decoder(
+    ui: &Ui,
+    formats: &Formats,
+    props: &Properties,
+    is_like_consumer: bool,
+) -> CliResult<Option<Box<dyn records::Decoder>>> {
+    let unspecified = if is_like_consumer && ui.out_is_for_people() {
+        Unspecified::Detect
+    } else if formats.has_any() {
+        Unspecified::AsIs
+    } else {
+        return Ok(None);
+    };
+
+    let setup = Setup {
+        is_for_people: ui.out_is_for_people() && !ui.wants_data(),
+        ..formats::setup(formats, props)
+    };
+    formats::decoder(ui, setup, unspecified)
+}
+
+/// Takes those values of a consumer's `--offset` that do not count from the end.
+fn parse_start(text: &str) -> Result<i64, InvalidValue> {
+    match text.parse() {
+        Ok(Offset::From(Start::Offset(offset))) => Ok(offset),
+        Ok(Offset::From(Start::Earliest)) => Ok(0),
+        _ => Err(InvalidValue::Expected("start, or a number from 0")),
     }
 }
 

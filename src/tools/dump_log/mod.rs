@@ -1,6 +1,7 @@
 //! Prints, verifies or salvages the files of a log directory with `kt_dump_log`.
 
 pub(crate) mod command;
+mod records;
 mod salvage;
 pub mod script;
 pub(crate) mod shapes;
@@ -14,13 +15,15 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use kt_dump_log::salvage::Extras;
-use kt_dump_log::{Dump, Json, Options, OutFile, Terminal};
+use kt_dump_log::{Dump, Json, Options, OutFile, Shown, Terminal};
 use kt_frame::process::system;
 use kt_frame::ui::Format;
 use kt_frame::ui::progress::Work;
 use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::records::Filter;
 use kt_ops::words::{count, shell_word};
+
+use self::records::{RecordPrinter, RecordStyle};
 
 /// The default of `--key-decoder-class` and `--value-decoder-class`.
 pub(crate) const STRING_DECODER: &str = "org.apache.kafka.tools.api.StringDecoder";
@@ -36,6 +39,8 @@ pub(crate) struct DumpLog {
     pub paths: Paths,
     pub action: Action,
     pub options: Options,
+    /// `None` if records are printed as Kafka's text or as JSON.
+    pub record_style: Option<RecordStyle>,
 }
 
 #[derive(Debug)]
@@ -79,8 +84,8 @@ pub(crate) fn run(ui: &mut Ui, request: DumpLog) -> CliResult {
 
 fn dump(ui: &mut Ui, request: DumpLog) -> CliResult {
     let is_damaged = match request.paths {
-        Paths::Unchecked(files) => print(ui, request.options, &files)?,
-        Paths::Checked(paths) => act(ui, request.action, request.options, &paths)?,
+        Paths::Unchecked(files) => print(ui, request.options, None, &files)?,
+        Paths::Checked(paths) => act(ui, request.action, request.options, request.record_style, &paths)?,
     };
 
     if is_damaged {
@@ -90,7 +95,13 @@ fn dump(ui: &mut Ui, request: DumpLog) -> CliResult {
 }
 
 /// Returns whether any file is damaged.
-fn act(ui: &mut Ui, action: Action, mut options: Options, names: &[String]) -> CliResult<bool> {
+fn act(
+    ui: &mut Ui,
+    action: Action,
+    mut options: Options,
+    style: Option<RecordStyle>,
+    names: &[String],
+) -> CliResult<bool> {
     let paths: Vec<PathBuf> = names.iter().map(PathBuf::from).collect();
     for path in &paths {
         match path.try_exists() {
@@ -117,7 +128,9 @@ fn act(ui: &mut Ui, action: Action, mut options: Options, names: &[String]) -> C
         Action::Print if !dirs.is_empty() && is_search => {
             options.deep = true;
             options.print_data |= !options.selection.is_everything();
-            print(ui, options, names)
+
+            let records = record_printer(ui, style, &mut options, &paths)?;
+            print(ui, options, records, names)
         }
         // A list of files would look like a search that has found nothing.
         Action::Print if !dirs.is_empty() && !options.selection.is_everything() => Err(CliError::usage(
@@ -133,18 +146,52 @@ fn act(ui: &mut Ui, action: Action, mut options: Options, names: &[String]) -> C
         }
         Action::Print => {
             paths.iter().try_for_each(|file| check_name(file))?;
-            print(ui, options, names)
+
+            let records = record_printer(ui, style, &mut options, &paths)?;
+            print(ui, options, records, names)
         }
         Action::Verify => {
             warn_of_record_options(ui, &options, "--verify")?;
             verify::run(ui, &paths)
         }
-        Action::Salvage(extras) => salvage::print(ui, options, &paths, extras),
+        Action::Salvage(extras) => {
+            let records = record_printer(ui, style, &mut options, &paths)?;
+            salvage::print(ui, options, records, &paths, extras)
+        }
         Action::Copy(dir) => {
             warn_of_record_options(ui, &options, "--copy-to")?;
             salvage::copy(ui, &paths, &dir)
         }
     }
+}
+
+/// Returns `None` for Kafka's text or JSON, which are the only forms that indexes and producer snapshots have.
+fn record_printer(
+    ui: &mut Ui,
+    style: Option<RecordStyle>,
+    options: &mut Options,
+    paths: &[PathBuf],
+) -> CliResult<Option<RecordPrinter>> {
+    let has_template = style.as_ref().is_some_and(|style| style.printing.template.is_some());
+    let needs_records = has_template || options.max_records.is_some();
+
+    match (paths.iter().find(|path| !has_records(path)), style) {
+        (Some(other), _) if needs_records => Err(CliError::usage(format!(
+            "-n and -f are for records, and {} has none; give segments, or the directory of a partition",
+            other.display()
+        ))),
+        (None, Some(style)) => RecordPrinter::new(ui, style, options, paths).map(Some),
+        (Some(_), _) | (None, None) => Ok(None),
+    }
+}
+
+fn has_records(path: &Path) -> bool {
+    let name = path.to_string_lossy();
+
+    path.is_dir()
+        || [".log", ".log.deleted", ".checkpoint"]
+            .iter()
+            .any(|end| name.ends_with(end))
 }
 
 fn is_about_records(options: &Options) -> bool {
@@ -175,20 +222,29 @@ fn check_name(file: &Path) -> CliResult {
 }
 
 /// Prints the contents of the files. Returns whether any is damaged.
-fn print(ui: &mut Ui, options: Options, files: &[String]) -> CliResult<bool> {
+fn print(ui: &mut Ui, options: Options, mut records: Option<RecordPrinter>, files: &[String]) -> CliResult<bool> {
     if !options.verify_only && !options.sanity_only {
         ui.stop_at_closed_pipe();
     }
 
     let json = json_of(ui.format())?;
     let selection = Arc::clone(&options.selection);
+    let wants_records = options.max_records != Some(0);
 
-    let is_damaged = Dump::new(&mut DumpTerminal(ui), options, json)
+    let is_damaged = Dump::new(&mut DumpTerminal::new(ui, records.as_mut()), options, json)
         .print(files)
         .map_err(dump_failed)?;
 
-    if selection.has_found_nothing() && ui.shows_tables() {
-        ui.note("No record matches. These files may not cover the offsets or the time.")?;
+    if let Some(records) = &records {
+        records.report_left_out(ui)?;
+    }
+
+    if ui.shows_tables() && wants_records {
+        if selection.has_found_nothing() {
+            ui.note("No record matches. These files may not cover the offsets or the time.")?;
+        } else if records.is_some_and(|records| !records.has_printed()) {
+            ui.note("No record was found.")?;
+        }
     }
     Ok(is_damaged)
 }
@@ -205,23 +261,39 @@ fn json_of(format: Format) -> CliResult<Option<Json>> {
 }
 
 /// Where the engine prints.
-struct DumpTerminal<'a>(&'a mut Ui);
+struct DumpTerminal<'a> {
+    ui: &'a mut Ui,
+    records: Option<&'a mut RecordPrinter>,
+}
+
+impl<'a> DumpTerminal<'a> {
+    fn new(ui: &'a mut Ui, records: Option<&'a mut RecordPrinter>) -> Self {
+        Self { ui, records }
+    }
+}
 
 impl Terminal for DumpTerminal<'_> {
     fn out(&mut self) -> &mut dyn Write {
-        self.0.out()
+        self.ui.out()
     }
 
     fn out_file(&self) -> io::Result<Option<OutFile>> {
-        let Some(file) = self.0.out_file()? else {
+        let Some(file) = self.ui.out_file()? else {
             return Ok(None);
         };
         let is_append_mode = system::is_append_mode(&file)?;
         Ok(Some(OutFile { file, is_append_mode }))
     }
 
+    fn record(&mut self, shown: &Shown) -> kt_dump_log::Result<bool> {
+        match &mut self.records {
+            Some(records) => records.print(self.ui, shown),
+            None => Ok(false),
+        }
+    }
+
     fn tell(&mut self, line: &str) -> io::Result<()> {
-        self.0.print_err(line).map_err(CliError::into_io)
+        self.ui.print_err(line).map_err(CliError::into_io)
     }
 
     fn warn_of_damage(&mut self, file: &str, bad_checksums: u64) -> io::Result<()> {
@@ -235,12 +307,12 @@ impl Terminal for DumpTerminal<'_> {
         let salvage = format!("kt dump-log --salvage {}", shell_word(file));
 
         let warning = format!("warning: {file} {damage}. To get only its intact records: {salvage}");
-        self.0.note(&warning).map_err(CliError::into_io)
+        self.ui.note(&warning).map_err(CliError::into_io)
     }
 
     fn progress(&self, total_bytes: u64, while_printing: bool) -> Box<dyn Fn(u64) + Sync> {
-        let is_shown = !(while_printing && self.0.out_is_terminal());
-        let bar = self.0.progress_if(is_shown, Work::Bytes(Some(total_bytes)));
+        let is_shown = !(while_printing && self.ui.out_is_terminal());
+        let bar = self.ui.progress_if(is_shown, Work::Bytes(Some(total_bytes)));
         Box::new(move |done| bar.set(done))
     }
 }

@@ -11,16 +11,23 @@ use kt_ops::harm::{Harm, HarmId};
 use kt_ops::words::count;
 use serde_json::json;
 
+use super::records::RecordPrinter;
 use super::verify::offsets_json;
 use super::{DumpTerminal, dump_failed, json_of, shapes};
 
 /// Returns whether anything is lost.
-pub(super) fn print(ui: &mut Ui, options: Options, paths: &[PathBuf], extras: Extras) -> CliResult<bool> {
+pub(super) fn print(
+    ui: &mut Ui,
+    options: Options,
+    mut records: Option<RecordPrinter>,
+    paths: &[PathBuf],
+    extras: Extras,
+) -> CliResult<bool> {
     let json = json_of(ui.format())?;
     let from_offset = options.selection.offsets.start;
     let salvages = read(ui, paths)?;
 
-    Dump::new(&mut DumpTerminal(ui), options, json)
+    Dump::new(&mut DumpTerminal::new(ui, records.as_mut()), options, json)
         .print_salvaged(&salvages, extras)
         .map_err(dump_failed)?;
 
@@ -66,7 +73,9 @@ pub(super) fn copy(ui: &mut Ui, paths: &[PathBuf], parent: &Path) -> CliResult<b
 
     let mut sheet = Sheet::new(&shapes::COPY);
     for ((path, salvage), surroundings) in paths.iter().zip(&salvages).zip(&surroundings) {
-        let copy = salvage.copy_to(parent, &DumpTerminal(ui)).map_err(copy_failed)?;
+        let copy = salvage
+            .copy_to(parent, &DumpTerminal::new(ui, None))
+            .map_err(copy_failed)?;
         report_losses(ui, path, salvage)?;
         point_to_replicas(ui, &surroundings.replicas, salvage)?;
         report_copy(ui, path, &copy, salvage)?;
@@ -89,7 +98,7 @@ pub(super) fn copy(ui: &mut Ui, paths: &[PathBuf], parent: &Path) -> CliResult<b
 fn read(ui: &mut Ui, paths: &[PathBuf]) -> CliResult<Vec<Salvage>> {
     paths
         .iter()
-        .map(|path| Salvage::read(path, &DumpTerminal(ui)).map_err(dump_failed))
+        .map(|path| Salvage::read(path, &DumpTerminal::new(ui, None)).map_err(dump_failed))
         .collect()
 }
 
@@ -190,11 +199,6 @@ fn report_copy(ui: &mut Ui, original: &Path, copy: &Copy, salvage: &Salvage) -> 
         original.display()
     ))?;
 
-    if copy.is_in_log_dir {
-        ui.print_err(
-            "warning: the copy is in a log directory. Kafka does not start while its node has the partition twice",
-        )?;
-    }
     if !copy.has_topic_id {
         ui.print_err(
             "warning: the original has no valid partition.metadata, which a KRaft broker needs. Once the copy is in \

@@ -79,6 +79,7 @@ async fn run(ui: &mut Ui, _: &Session, line: Line) -> CliResult {
         paths: Paths::Unchecked(files),
         action: Action::Print,
         options: options(parsed),
+        record_style: None,
     };
 
     dump_log::run(ui, request)
@@ -103,6 +104,8 @@ fn options(parsed: &Parsed) -> Options {
         print_data,
         deep: print_data || parsed.has(opt::DEEP_ITERATION),
         skip_record_metadata: parsed.has(opt::SKIP_RECORD_METADATA),
+        passes_records: false,
+        max_records: None,
         verify_only: parsed.has(opt::VERIFY_INDEX_ONLY),
         sanity_only: parsed.has(opt::INDEX_SANITY_CHECK),
         selection: Arc::new(everything),

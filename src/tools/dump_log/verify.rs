@@ -24,7 +24,7 @@ pub(super) fn run(ui: &mut Ui, paths: &[PathBuf]) -> CliResult<bool> {
     let (files, paths): (Vec<_>, Vec<_>) = paths.iter().cloned().partition(|path| is_server_properties(path));
     let settings = read_settings(&files)?;
 
-    let report = verify::verify(&paths, settings.as_ref(), &DumpTerminal(ui)).map_err(dump_failed)?;
+    let report = verify::verify(&paths, settings.as_ref(), &DumpTerminal::new(ui, None)).map_err(dump_failed)?;
     if report.has_checked_nothing() {
         return Err(CliError::failed(
             "found no file of Kafka's to verify. Give a log directory, a server.properties, a \
@@ -72,7 +72,7 @@ fn read_settings(files: &[PathBuf]) -> CliResult<Option<Settings>> {
 
 /// Like [`run`], with rows also on a terminal.
 pub(super) fn list(ui: &mut Ui, paths: &[PathBuf]) -> CliResult<bool> {
-    let report = verify::verify(paths, None, &DumpTerminal(ui)).map_err(dump_failed)?;
+    let report = verify::verify(paths, None, &DumpTerminal::new(ui, None)).map_err(dump_failed)?;
     let is_harmful = is_harmful(&report);
 
     print_rows(ui, &report)?;

@@ -146,6 +146,11 @@ fn a_copy_is_refused_where_it_would_do_harm() {
         "inside a log directory",
     );
     user.fail(
+        "mkdir second && cp data/meta.properties second && kt dump-log --salvage data/orders-0 --copy-to second",
+        "inside a log directory",
+    );
+    assert_eq!(user.succeed("ls second"), "meta.properties\n");
+    user.fail(
         "cd data/orders-0 && kt dump-log --salvage . --copy-to ../new",
         "inside a log directory",
     );

@@ -1,6 +1,7 @@
 //! Finding records in a partition's directory.
 
 use super::user_with;
+use crate::support::terminal::{StartedBy, screen};
 use crate::support::user::User;
 
 /// Fails if there is a warning.
@@ -59,4 +60,54 @@ fn deleted_and_preallocated_files_are_read_without_a_warning() {
         450
     );
     assert_eq!(user.run("kt dump-log data/refunds-0/*index").err(), "");
+}
+
+#[test]
+fn a_count_limits_every_output() {
+    let user = user_with("true");
+
+    // The second segment begins at offset 170.
+    assert_eq!(offsets(&user, "data/orders-0 -O 168 -n 4"), [168, 169, 170, 171]);
+    assert_eq!(offsets(&user, "data/orders-0 --offset 3 --until-offset 5 -n 9"), [3, 4]);
+    assert_eq!(user.rows("kt dump-log --salvage data/orders-0 -n 3").len(), 3);
+    assert_eq!(user.succeed("kt dump-log data/orders-0 -n 0 -o json"), "[]\n");
+
+    let formatted = user.succeed(r"kt dump-log data/orders-0 -O 169 -n 2 -f '%t %p %o\n'");
+    assert_eq!(formatted, "orders 0 169\norders 0 170\n");
+
+    let text = user.succeed("kt dump-log data/orders-0 -n 2 > out && cat out");
+    assert!(
+        user.succeed("kt dump-log data/orders-0 --print-data-log")
+            .starts_with(&text)
+    );
+    assert_eq!(text.matches("| offset: ").count(), 2, "{text}");
+
+    user.fail("kt dump-log data/orders-0/*.index -n 1", "has none");
+    user.fail("kt dump-log data/orders-0 -O -3", "a number from 0");
+}
+
+#[test]
+fn a_format_prints_only_what_consumers_get() {
+    let user = user_with("true");
+
+    let dump = user.run(r"kt dump-log data/payments-0 -f '%o\n'");
+    assert_eq!(
+        dump.out(),
+        user.succeed("kt dump-log --salvage data/payments-0 --jq .offset")
+    );
+    assert!(dump.err().contains("Left out 6 uncommitted records"), "{}", dump.err());
+}
+
+#[test]
+fn a_terminal_gets_a_table_with_labels() {
+    let user = user_with("true");
+    let on_terminal = |line: &str| screen(user.command(line), (80, 1000), StartedBy::Script);
+
+    let table = on_terminal("kt dump-log data/payments-0/*.log");
+    assert!(table.contains("OFFSET") && !table.contains("baseOffset"), "{table}");
+    assert_eq!(table.matches("(uncommitted)").count(), 6, "{table}");
+    assert!(table.contains("(ABORT of producer "), "{table}");
+
+    let kafkas = on_terminal("kt dump-log data/payments-0/*.log -o kafka");
+    assert!(kafkas.contains("baseOffset"), "{kafkas}");
 }
