@@ -91,7 +91,7 @@ pub struct RunArgs {
     #[arg(long, value_name = "NAME")]
     shared: Option<String>,
     /// The session file of a shared broker, which this process is to run.
-    #[arg(long, value_name = "FILE", hide = true)]
+    #[arg(long, value_name = "FILE", hide = true, value_parser = kt_frame::args::output::path())]
     leases: Option<PathBuf>,
     /// The shared broker ignores the developer's preferences.
     #[arg(long, hide = true)]
@@ -111,6 +111,7 @@ pub struct RunArgs {
     /// The file in which --detach writes the variables of 'kt dev', as NAME=VALUE. The log is FILE.kt.log. With
     /// the npm package, call it --dotenv, because Node takes --env-file for itself.
     #[arg(long, visible_alias = "dotenv", value_name = "FILE", requires = "background")]
+    #[arg(value_parser = kt_frame::args::output::path())]
     env_file: Option<PathBuf>,
     /// This is the process that --detach has started.
     #[arg(long, requires = "detach", hide = true)]

@@ -30,7 +30,7 @@ pub(crate) struct ProducingArgs {
     #[command(flatten)]
     syntax: SyntaxArgs,
     /// Stop a partition at its first failure, and save the lines that are left in this file.
-    #[arg(long, value_name = "FILE", conflicts_with = "atomic")]
+    #[arg(long, value_name = "FILE", conflicts_with = "atomic", value_parser = kt_frame::args::output::path())]
     failed_lines: Option<PathBuf>,
     /// Wait for the acknowledgement of each record before sending the next.
     #[arg(long)]

@@ -103,6 +103,7 @@ struct Args {
     /// With --salvage, write a repaired copy of each partition into this directory instead.
     #[arg(long, value_name = "DIRECTORY", requires = "salvage", help_heading = "Damage")]
     #[arg(conflicts_with_all = ["from_offset", "to_offset", "from_time", "to_time", "last", "filter", "key", "producer_id"])]
+    #[arg(value_parser = kt_frame::args::output::path())]
     copy_to: Option<PathBuf>,
     /// With --salvage, also print the records of aborted and unfinished transactions.
     #[arg(long, requires = "salvage", conflicts_with = "copy_to", help_heading = "Damage")]

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::num::NonZeroUsize;
 
 use clap::{ArgGroup, ValueEnum};
+use kt_frame::args::kind::OptionKind;
 use kt_frame::cluster::{Access, ServerArgs, Session};
 use kt_frame::definition::{Command, Effect, Verb};
 use kt_frame::{CliError, CliResult, Ui};
@@ -93,7 +94,7 @@ struct Args {
     #[arg(long, value_name = "FILE", conflicts_with_all = ["execute", "save_snapshot"], help_heading = ADVANCED)]
     snapshot: Option<String>,
     /// Write the cluster's brokers and partitions to this file.
-    #[arg(long, value_name = "FILE", help_heading = ADVANCED)]
+    #[arg(long, value_name = "FILE", help_heading = ADVANCED, add = OptionKind::Output)]
     save_snapshot: Option<String>,
 }
 

@@ -8,6 +8,7 @@ use anyhow::Context as _;
 use kt_client::admin::Admin;
 use kt_client::wording::list;
 use kt_formats::boxed;
+use kt_frame::args::output;
 use kt_frame::cluster::Session;
 use kt_frame::process::files::write_atomically;
 use kt_frame::ui::layout::{Field, Table};
@@ -103,7 +104,7 @@ pub(crate) async fn run(
         .waiting("asking the brokers", objective::survey(admin, &options))
         .await?;
     if let Some(path) = &request.save_snapshot {
-        save_snapshot(path, &snapshot)?;
+        save_snapshot(ui, path, &snapshot)?;
     }
 
     let relieved = request.relieved_brokers();
@@ -178,8 +179,11 @@ async fn preview(ui: &mut Ui, admin: &Admin, moves: &[Move], execution: Executio
     Ok(())
 }
 
-fn save_snapshot(path: &str, snapshot: &Snapshot) -> CliResult {
+fn save_snapshot(ui: &mut Ui, path: &str, snapshot: &Snapshot) -> CliResult {
     let text = serde_json::to_string(snapshot).map_err(std::io::Error::from)? + "\n";
+    if output::is_stdout(path) {
+        return output::print(ui, &text);
+    }
 
     Ok(write_atomically(Path::new(path), &text).with_context(|| path.to_owned())?)
 }

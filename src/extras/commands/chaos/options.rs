@@ -66,7 +66,7 @@ pub struct Args {
     #[arg(long, value_name = "DURATION", add = OptionKind::Duration, default_value = "1s", value_parser = parse_duration)]
     settle: Duration,
     /// Also write the results as JUnit XML.
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", add = OptionKind::Output)]
     pub(super) junit: Option<PathBuf>,
     /// The application, with its arguments. It gets the variables of 'kt dev', such as BOOTSTRAP_SERVERS.
     #[arg(last = true, required = true)]

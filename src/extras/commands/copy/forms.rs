@@ -77,10 +77,13 @@ fn adapt(arg: Arg, unsuitable: &[&str]) -> Arg {
 }
 
 /// `kt copy` would take a plain name for a context.
-fn parse_place(place: &str) -> Result<String, kt_frame::args::names::EmptyName> {
-    let prefix = if place.contains(['/', '\\']) { "" } else { "./" };
+fn parse_place(place: &str) -> Result<String, Box<dyn std::error::Error + Send + Sync>> {
+    if kt_frame::args::output::is_stdout(place) {
+        return Err(kt_frame::args::values::InvalidValue::Stdout.into());
+    }
 
-    kt_frame::args::names::parse(place).map(|place| format!("{prefix}{place}"))
+    let prefix = if place.contains(['/', '\\']) { "" } else { "./" };
+    Ok(format!("{prefix}{}", kt_frame::args::names::parse(place)?))
 }
 
 impl Verb for CreateArgs {
