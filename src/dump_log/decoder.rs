@@ -121,6 +121,11 @@ fn head<const N: usize>(bytes: &[u8]) -> Result<[u8; N]> {
 }
 
 impl Decoder {
+    pub(super) const TEXT: Self = Self::Classes {
+        key: Plain::Text,
+        value: Plain::Text,
+    };
+
     /// Appends key and payload, with `prefix` before the first and a space before the second.
     pub(super) fn write(self, out: &mut Vec<u8>, fields: &Fields<'_>, prefix: &str) -> Result {
         let mut prefix = prefix;
@@ -186,11 +191,7 @@ impl Decoder {
 
     /// Appends key and value as further fields of a JSON object.
     pub(super) fn write_json(self, out: &mut Vec<u8>, fields: &Fields<'_>) -> Result {
-        if let Decoder::Classes {
-            key: Plain::Text,
-            value: Plain::Text,
-        } = self
-        {
+        if self == Decoder::TEXT {
             for (name, bytes, is_json) in [
                 (",\"key\":", fields.key, fields.json_key),
                 (",\"value\":", fields.value, fields.json_value),

@@ -35,6 +35,7 @@ use std::sync::Arc;
 use kt_formats::internal_topic::DecodeError;
 use kt_formats::log::inspect::InspectError;
 use kt_formats::record::RecordError;
+use kt_ops::jq::Query;
 
 pub use blocks::OutFile;
 pub use decoder::{Decoder, Plain};
@@ -68,6 +69,8 @@ pub enum Error {
     /// It ends a dump from within, which then succeeds.
     #[error("the requested number of records has been printed")]
     LimitReached,
+    #[error("--jq: {why} (at offset {offset} of {file})")]
+    Query { why: String, offset: i64, file: String },
     /// In the words of Kafka's tool.
     #[error("{0}")]
     Failed(String),
@@ -89,6 +92,12 @@ impl Error {
 /// Where a dump goes.
 pub trait Terminal {
     fn out(&mut self) -> &mut dyn Write;
+
+    /// An expression that `out` applies to each line of JSON, if it may as well run ahead on other threads.
+    fn query(&self) -> Option<Arc<Query>>;
+
+    /// The stream for the results of [`Terminal::query`].
+    fn out_after_query(&mut self) -> &mut dyn Write;
 
     /// The file behind `out`, if it is one.
     ///

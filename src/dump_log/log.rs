@@ -156,6 +156,7 @@ impl Dump<'_> {
             selection: self.options.selection.clone(),
             decoder: self.options.decoder.clone().map_err(Error::Failed)?,
             json: self.json.is_some(),
+            query: self.terminal.query().filter(|_| self.options.deep),
             passed_as: self.options.passes_records.then(|| partition_at(Path::new(file))),
             notes_record_ends: self.records_left.is_some(),
             file: file.to_owned(),
@@ -230,14 +231,15 @@ impl Dump<'_> {
         }
 
         let text = match &mut self.json {
-            None => piece.text,
-            Some(json) => {
+            Some(json) if view.query.is_none() => {
                 json.append_lines(&piece.text, &mut self.buffer);
                 std::mem::take(&mut self.buffer)
             }
+            Some(_) | None => piece.text,
         };
         match blocks {
             Some(blocks) => blocks.push(text)?,
+            None if view.query.is_some() => self.terminal.out_after_query().write_all(&text)?,
             None => self.terminal.out().write_all(&text)?,
         }
         if view.salvaged.is_none() {

@@ -10,6 +10,8 @@ use kt_formats::log::inspect::{FileBatch, Format};
 use kt_formats::record::legacy::LegacyBatch;
 use kt_formats::record::{Batch, BatchHeader, Compression, Record};
 use kt_java::output::Older;
+use kt_ops::jq::records::Failure;
+use kt_ops::jq::{Applied, Query};
 
 use super::decoder::{Decoder, Fields};
 use super::marks::{Marker, Marks};
@@ -34,6 +36,8 @@ pub(super) struct View {
     pub(super) decoder: Decoder,
     /// Print JSON lines, not text.
     pub(super) json: bool,
+    /// Print the results of this expression in place of each record's line.
+    pub(super) query: Option<Arc<Query>>,
     /// Pass the records on as those of this partition, and print nothing.
     pub(super) passed_as: Option<TopicPartition>,
     /// Whether the number of records is limited.
@@ -53,6 +57,18 @@ impl View {
             Some(marker) => marker.marks(batch, offset),
             None => Ok(Marks::default()),
         }
+    }
+
+    /// Keeps the warning of an expression, or adds the record to its error.
+    fn conclude(&self, query: &Query, applied: Result<Applied, Failure>, offset: i64) -> Result {
+        let applied = applied.map_err(|failure| Error::Query {
+            why: failure.to_string(),
+            offset,
+            file: self.file.clone(),
+        })?;
+
+        query.keep(&applied);
+        Ok(())
     }
 
     fn is_deleted(&self, offset: i64) -> bool {
@@ -145,6 +161,8 @@ pub(super) struct Renderer<'a> {
     view: &'a View,
     piece: Piece,
     line: text::Line,
+    /// The input of [`View::query`].
+    json_line: Vec<u8>,
     /// Where the current batch begins in its file.
     position: u64,
     /// Whether the checksum of the current batch matches.
@@ -158,6 +176,7 @@ impl<'a> Renderer<'a> {
             view,
             piece: Piece::default(),
             line: text::Line::default(),
+            json_line: Vec::new(),
             position: 0,
             is_valid: true,
             to,
@@ -264,7 +283,7 @@ impl<'a> Renderer<'a> {
             if is_selected {
                 shown = true;
                 let Err(e) = self.record(batch, &record) else {
-                    self.end_record();
+                    self.end_record(mark);
                     continue;
                 };
                 // Kafka has read ahead by now: all of a compressed batch, otherwise the bytes after the last record. An
@@ -283,8 +302,9 @@ impl<'a> Renderer<'a> {
         Ok(shown)
     }
 
-    fn end_record(&mut self) {
-        if self.view.notes_record_ends && self.view.passed_as.is_none() {
+    /// A record counts if it has added text after `start`.
+    fn end_record(&mut self, start: usize) {
+        if self.view.notes_record_ends && self.piece.text.len() > start {
             self.piece.record_ends.push(self.piece.text.len());
         }
     }
@@ -328,11 +348,7 @@ impl<'a> Renderer<'a> {
         let out = &mut self.piece.text;
         reserve(out, self.view, record.offset, record.size_in_bytes)?;
         if self.view.json {
-            let marks = self.view.marks(header, record.offset)?;
-
-            let start = out.len();
-            return json::record_line(out, self.view, header, record, fields, self.is_valid, marks)
-                .inspect_err(|_| out.truncate(start));
+            return self.json_fields(header, record, fields);
         }
         if !self.view.skip_record_metadata {
             if Older::BatchFieldsInRecords.applies() {
@@ -349,6 +365,37 @@ impl<'a> Renderer<'a> {
         }
         self.piece.text.push(b'\n');
         Ok(())
+    }
+
+    fn json_fields(&mut self, header: &BatchHeader, record: &Record<'_>, fields: &Fields<'_>) -> Result {
+        let view = self.view;
+        let out = &mut self.piece.text;
+        let start = out.len();
+        let marks = view.marks(header, record.offset)?;
+
+        let has_text_value = view.decoder == Decoder::TEXT && !fields.json_value && !header.is_control();
+        if let Some(query) = &view.query
+            && let Some(value) = fields.value.filter(|_| has_text_value)
+            && let Some(applied) = query.apply_to_value(value, out)
+        {
+            return view.conclude(query, applied, record.offset);
+        }
+
+        json::record_line(out, view, header, record, fields, self.is_valid, marks)
+            .inspect_err(|_| out.truncate(start))?;
+        self.apply_query(start, record.offset)
+    }
+
+    /// Replaces the line at `start` by its results, if there is an expression.
+    fn apply_query(&mut self, start: usize, offset: i64) -> Result {
+        let Some(query) = &self.view.query else { return Ok(()) };
+
+        self.json_line.clear();
+        self.json_line.extend_from_slice(&self.piece.text[start..]);
+        self.piece.text.truncate(start);
+
+        let applied = query.apply(&self.json_line, &mut self.piece.text);
+        self.view.conclude(query, applied, offset)
     }
 
     /// The separator before a key. It includes the indent if no metadata comes first.
@@ -384,6 +431,7 @@ impl<'a> Renderer<'a> {
 
             let prefix = self.prefix();
             let out = &mut self.piece.text;
+            let start = out.len();
             let size = |field: Result<Option<&[u8]>, _>| field.ok().flatten().map_or(0, <[u8]>::len);
             reserve(out, self.view, record.offset, size(record.key()) + size(record.value()))?;
             if self.view.json {
@@ -393,7 +441,8 @@ impl<'a> Renderer<'a> {
                 }
 
                 json::line(out, &self.view.file, object);
-                self.end_record();
+                self.apply_query(start, record.offset)?;
+                self.end_record(start);
                 return Ok(());
             }
             if !self.view.skip_record_metadata {
@@ -418,7 +467,7 @@ impl<'a> Renderer<'a> {
                 }
             }
             out.push(b'\n');
-            self.end_record();
+            self.end_record(start);
             Ok(())
         })?;
         Ok(shown)
@@ -428,7 +477,7 @@ impl<'a> Renderer<'a> {
 /// Appends the location of the damage to Kafka's message.
 fn with_location(e: Error, file: &str, position: u64) -> Error {
     match e {
-        Error::Output(_) => e,
+        Error::Output(_) | Error::Query { .. } => e,
         _ => Error::Failed(format!("{e} ({file}, batch at position {position})")),
     }
 }

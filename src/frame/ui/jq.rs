@@ -1,78 +1,13 @@
 //! `--jq`: passes each JSON value that a command prints through an expression, whichever code prints it.
 
 use std::io::{self, Write};
-use std::sync::OnceLock;
+use std::sync::Arc;
 
-use kt_ops::jq::Nesting;
-use kt_ops::jq::records::{Failure, RecordJq, Run};
-use kt_ops::records::Received;
+use kt_ops::jq::records::Failure;
+use kt_ops::jq::{Applied, Nesting, Query};
 
 /// Parsed, an array takes about ten times as much memory.
 const MAX_ARRAY_MIB: usize = 64;
-const USUAL_LINE_BYTES: usize = 1024;
-
-/// The expression of `--jq`.
-#[derive(Debug)]
-pub struct Query {
-    pub(super) jq: RecordJq,
-    /// Whether results are laid out for people.
-    pub(super) is_indented: bool,
-    /// The first warning about the expression.
-    pub(super) warning: OnceLock<String>,
-}
-
-/// What an expression has made of one value.
-#[derive(Debug, Default)]
-pub struct Applied {
-    pub has_result: bool,
-    pub warning: Option<String>,
-}
-
-impl Query {
-    pub fn always_ends(&self) -> bool {
-        self.jq.always_ends
-    }
-
-    /// Writes a line for each result of one JSON value.
-    ///
-    /// # Errors
-    /// The results before the failure have been written.
-    pub fn apply(&self, json: &[u8], out: &mut dyn Write) -> Result<Applied, Failure> {
-        self.write(self.jq.on_json(json)?, out)
-    }
-
-    /// Like [`Self::apply`], without the record's line of JSON. Returns `None` if the expression needs that line.
-    pub fn apply_to_fields(&self, record: &Received<'_>, out: &mut dyn Write) -> Option<Result<Applied, Failure>> {
-        self.jq.on_record(record).map(|run| self.write(run, out))
-    }
-
-    fn write(&self, run: Run<'_>, out: &mut dyn Write) -> Result<Applied, Failure> {
-        let mut line = Vec::with_capacity(USUAL_LINE_BYTES);
-
-        let warning = run.write(|result| {
-            line.clear();
-            result.write(self.is_indented, &mut line);
-            line.push(b'\n');
-            out.write_all(&line)
-        })?;
-
-        Ok(Applied {
-            has_result: !line.is_empty(),
-            warning,
-        })
-    }
-
-    /// Keeps the first warning for [`Self::warning`].
-    pub fn keep(&self, applied: &Applied) {
-        if let Some(warning) = &applied.warning {
-            self.warning.get_or_init(|| warning.clone());
-        }
-    }
-
-    pub fn warning(&self) -> Option<&str> {
-        self.warning.get().map(String::as_str)
-    }
-}
 
 fn failed(why: String) -> io::Error {
     io::Error::other(format!("--jq: {why}"))
@@ -82,7 +17,7 @@ fn failed(why: String) -> io::Error {
 #[derive(Debug)]
 pub(super) struct Filtered<W> {
     pub inner: W,
-    pub jq: Option<Query>,
+    pub jq: Option<Arc<Query>>,
     /// The value that is not complete yet. Commands end each one with a line.
     value: Vec<u8>,
     nesting: Nesting,
@@ -152,11 +87,7 @@ mod tests {
     #[test]
     fn the_expression_does_not_run_on_a_part_of_a_large_array() {
         let mut stream = Filtered::new(Vec::<u8>::new());
-        stream.jq = Some(Query {
-            jq: RecordJq::compile("length").unwrap(),
-            is_indented: false,
-            warning: OnceLock::new(),
-        });
+        stream.jq = Some(Arc::new(Query::compile("length", false).unwrap()));
 
         stream.write_all(b"[\n").unwrap();
         stream.value.resize(MAX_ARRAY_MIB << 20, b' ');

@@ -38,9 +38,8 @@ use crate::process::system;
 use crate::ui::jq::Filtered;
 use crate::ui::pager::{Output, Pager};
 use crate::ui::terminal::Escaping;
-use kt_ops::jq::records::RecordJq;
+use kt_ops::jq::Query;
 
-pub use crate::ui::jq::{Applied, Query};
 pub use crate::ui::pager::Screen;
 pub use kt_ops::words::count;
 
@@ -199,7 +198,7 @@ impl Ui {
     }
 
     /// The expression that [`Ui::out`] applies.
-    pub fn query(&self) -> Option<&Query> {
+    pub fn query(&self) -> Option<&Arc<Query>> {
         self.out.jq.as_ref()
     }
 
@@ -210,7 +209,7 @@ impl Ui {
 
     /// [`Ui::query`] and [`Ui::out_after_query`] together.
     pub fn query_with_out(&mut self) -> Option<(&Query, &mut (dyn Write + Send))> {
-        Some((self.out.jq.as_ref()?, &mut self.out.inner))
+        Some((self.out.jq.as_deref()?, &mut self.out.inner))
     }
 
     /// Prints text with `kt`'s own escape sequences, such as colours. Users' text in it must be escaped already.
@@ -445,14 +444,10 @@ impl Ui {
     /// # Errors
     /// The expression is invalid, or the format is not JSON.
     pub fn set_jq(&mut self, expression: &str, default: Format) -> CliResult {
-        let jq = RecordJq::compile(expression).map_err(|why| CliError::usage(format!("--jq '{expression}': {why}")))?;
-        let is_indented = self.out_is_terminal();
+        let query = Query::compile(expression, self.out_is_terminal())
+            .map_err(|why| CliError::usage(format!("--jq '{expression}': {why}")))?;
 
-        self.out.jq = Some(Query {
-            jq,
-            is_indented,
-            warning: std::sync::OnceLock::new(),
-        });
+        self.out.jq = Some(Arc::new(query));
         self.format.get_or_insert(default);
         self.check_jq()
     }

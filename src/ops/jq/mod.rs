@@ -1,12 +1,14 @@
 //! Compiles and runs expressions in jq's language, with qj's port of jq 1.8.
 //!
 //! `machine` runs them, and `reads` finds the parts of the input that need to be built. `comparisons`, `binary` and
-//! `recursion` notice mistakes that jq passes over or dies of. `records` applies an expression to a record.
+//! `recursion` notice mistakes that jq passes over or dies of. `records` applies an expression to a record, and
+//! `query` prints its results.
 
 mod binary;
 pub(crate) mod comparisons;
 mod json;
 mod machine;
+mod query;
 mod reads;
 pub mod records;
 mod recursion;
@@ -16,6 +18,7 @@ use std::sync::Arc;
 
 pub use self::json::{Json, Nesting};
 use self::machine::Machine;
+pub use self::query::{Applied, Query};
 use self::reads::Reads;
 
 /// An error may quote a value, which can be a whole topic.

@@ -17,7 +17,7 @@ const VALUE_READERS: [&str; 3] = [
 
 /// An expression whose input may be a record's line in `-o jsonl`.
 #[derive(Debug)]
-pub struct RecordJq {
+pub(super) struct RecordJq {
     whole: Jq,
     /// Whether it is safe to run ahead of a record's turn.
     pub always_ends: bool,
@@ -29,7 +29,7 @@ pub struct RecordJq {
 
 /// A form of an expression, with the input that it takes.
 #[derive(Debug)]
-pub struct Run<'a> {
+pub(super) struct Run<'a> {
     jq: &'a Jq,
     input: Json,
 }
@@ -88,14 +88,21 @@ impl RecordJq {
         Ok(Run { jq, input })
     }
 
+    /// Gives the results of a line whose `.value` is this text. Returns `None` if that takes the line itself.
+    pub fn on_value(&self, value: &[u8]) -> Option<Run<'_>> {
+        let jq = self.of_value.as_ref()?;
+        let input = Json(json::parse_strict(value, &jq.reads)?);
+
+        Some(Run { jq, input })
+    }
+
     /// Gives the results that the record's line would. Returns `None` if that takes the line itself.
     pub fn on_record(&self, record: &Received<'_>) -> Option<Run<'_>> {
-        if let Some(jq) = &self.of_value
+        if self.of_value.is_some()
             && let Some(value) = record.value
             && !record.value_decoded.is_json
         {
-            let input = Json(json::parse_strict(value, &jq.reads)?);
-            return Some(Run { jq, input });
+            return self.on_value(value);
         }
 
         let Reads::Fields(fields) = &self.whole.reads else {

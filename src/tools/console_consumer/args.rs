@@ -77,7 +77,7 @@ pub(crate) struct ConsumingArgs {
     include: Option<String>,
     #[arg(long, value_name = "LEVEL", ignore_case = true, hide_possible_values = true, help_heading = HEADING)]
     isolation_level: Option<IsolationLevel>,
-    /// Skip records that cannot be printed.
+    /// Skip records that cannot be decoded, or on which --jq fails.
     #[arg(long, help_heading = HEADING)]
     skip_message_on_error: bool,
     #[command(flatten)]

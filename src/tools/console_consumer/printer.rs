@@ -6,10 +6,10 @@ use kt_client::java_class;
 use kt_client::props::Properties;
 use kt_frame::args::flags;
 use kt_frame::records::formats;
-use kt_frame::ui::{Applied, Query};
 use kt_frame::{CliError, CliResult, Ui};
 use kt_lines::format::{self, Formats, Setup, Unspecified};
 use kt_ops::jq::records::Failure;
+use kt_ops::jq::{Applied, Query};
 use kt_ops::records::decode::{Deserializers, plausible_schema_id};
 use kt_ops::records::{Decoder, Filter, OwnedRecord, Record, Selection, SelectionError, json};
 use kt_ops::words::count;
@@ -218,7 +218,7 @@ impl Printer {
 
     /// Formats the records that [`Self::print`] gets next.
     pub fn look_ahead(&mut self, ui: &Ui, records: &[OwnedRecord]) {
-        let query = ui.query();
+        let query = ui.query().map(AsRef::as_ref);
         let printer = &*self;
         let mut line = Vec::new();
 
@@ -442,7 +442,7 @@ impl Printer {
     fn warn_of_query(&mut self, ui: &mut Ui) -> CliResult {
         let warning = ui
             .query()
-            .and_then(Query::warning)
+            .and_then(|query| query.warning())
             .filter(|_| !self.has_warned_of_query);
         let Some(warning) = warning.map(|warning| format!("warning: --jq: {warning}")) else {
             return Ok(());

@@ -815,7 +815,11 @@ impl Sink for Session<'_> {
                 }
             }
             Err(PrintError::Data(text)) => {
-                self.read += 1;
+                // Kafka counts a record that it skips.
+                if self.ui.query().is_none() || !self.source.reading.skips_undecodable {
+                    self.read += 1;
+                }
+
                 self.end = self.refuse(&text);
                 // Kafka commits the record that ends it, so the next run goes on after it.
                 if self.end.is_some() {

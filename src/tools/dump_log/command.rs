@@ -221,13 +221,14 @@ impl Verb for Args {
         self.filter.extend(self.key.as_ref().map(|key| format!("key={key}")));
 
         let action = self.action();
-        let formats = self.formats.read()?;
+        let formats = std::mem::take(&mut self.formats).read()?;
         let prints_data_by_default = matches!(action, Action::Salvage(_)) || self.count.is_some();
         let print_data = self.print_data_log
             || self.decoders.is_given()
             || formats.has_any()
             || self.format.is_some()
             || (prints_data_by_default && !self.deep_iteration);
+        let printing = self.printing(ui, print_data)?;
         let filters = self
             .filter
             .iter()
@@ -262,7 +263,6 @@ impl Verb for Args {
             decoder: self.decoders.decoder(),
         };
 
-        let printing = self.printing(ui, print_data)?;
         let listed = self.files.iter().flat_map(|list| kt_dump_log::split_commas(list));
         let dump = DumpLog {
             paths: Paths::Checked(listed.chain(self.paths).collect()),

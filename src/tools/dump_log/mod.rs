@@ -20,6 +20,7 @@ use kt_frame::process::system;
 use kt_frame::ui::Format;
 use kt_frame::ui::progress::Work;
 use kt_frame::{CliError, CliResult, Ui};
+use kt_ops::jq::Query;
 use kt_ops::records::Filter;
 use kt_ops::words::{count, shell_word};
 
@@ -76,6 +77,9 @@ pub(crate) fn run(ui: &mut Ui, request: DumpLog) -> CliResult {
 
     for warning in selection.warnings() {
         ui.print_err(&warning)?;
+    }
+    if let Some(warning) = ui.query().and_then(|query| query.warning()) {
+        ui.warn(&format!("warning: --jq: {warning}"))?;
     }
 
     end?;
@@ -275,6 +279,17 @@ impl<'a> DumpTerminal<'a> {
 impl Terminal for DumpTerminal<'_> {
     fn out(&mut self) -> &mut dyn Write {
         self.ui.out()
+    }
+
+    fn query(&self) -> Option<Arc<Query>> {
+        let query = self.ui.query().filter(|query| query.always_ends());
+
+        // With `-o json`, the expression gets all records as one array.
+        query.filter(|_| self.ui.format() == Format::Jsonl).cloned()
+    }
+
+    fn out_after_query(&mut self) -> &mut dyn Write {
+        self.ui.out_after_query()
     }
 
     fn out_file(&self) -> io::Result<Option<OutFile>> {

@@ -69,7 +69,7 @@ impl RecordPrinter {
                 self.printed += u64::from(is_printed);
                 Ok(is_printed)
             }
-            Err(PrintError::Data(why)) => Err(Error::failed(why)),
+            Err(PrintError::Data(why) | PrintError::Query(why)) => Err(Error::failed(why)),
             Err(PrintError::Fatal(CliError::Io(e))) => Err(Error::Output(e)),
             Err(PrintError::Fatal(e)) => Err(Error::failed(e.plain_text())),
         }

@@ -111,3 +111,23 @@ fn a_terminal_gets_a_table_with_labels() {
     let kafkas = on_terminal("kt dump-log data/payments-0/*.log -o kafka");
     assert!(kafkas.contains("baseOffset"), "{kafkas}");
 }
+
+#[test]
+fn an_expression_gets_each_record_in_order() {
+    let user = user_with("true");
+    user.succeed(r#"(seq 5000 | sed 's/.*/{"n":&}/'; echo junk) > lines"#);
+    user.succeed("kt dev --data-dir new --topic t -- kt produce t --file lines");
+
+    let dump = |options: &str| user.succeed(&format!("kt dump-log new/t-0 {options}"));
+    let numbers = user.succeed("seq 5000");
+    assert_eq!(dump("--to-offset 5000 --jq '.value | fromjson | .n'"), numbers);
+    assert_eq!(dump("--to-offset 5000 --jq '.offset + 1'"), numbers);
+    assert_eq!(
+        dump("-n 2 --jq '.value | fromjson | select(.n > 4000) | .n'"),
+        "4001\n4002\n"
+    );
+
+    let failed = user.run("kt dump-log new/t-0 --print-data-log --jq '.value | fromjson | .n'");
+    assert_eq!(failed.out(), numbers);
+    assert!(failed.err().contains("at offset 5000 of"), "{}", failed.err());
+}
