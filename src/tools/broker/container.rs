@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use clap::builder::TypedValueParser as _;
 use kt_frame::args::tool::Purpose;
 use kt_frame::cluster::Session;
 use kt_frame::definition::{Command, Effect, Runtime, Verb};
@@ -47,6 +48,7 @@ pub struct Args {
     secrets: PathBuf,
     /// Where the broker keeps its data if no setting says so.
     #[arg(long, value_name = "DIR", default_value = "/var/lib/kafka/data")]
+    #[arg(value_parser = kt_frame::args::output::path().map(|dir| dir.display().to_string()))]
     data_dir: String,
     /// Write nothing, and print the command that starts the container's server with the file.
     #[arg(long)]

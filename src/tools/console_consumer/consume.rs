@@ -28,7 +28,7 @@ pub(crate) static COMMAND: Command = Command {
             "Print the record at offset 2 of partition 1",
         ),
         (
-            "kt consume profiles --key alice --latest",
+            "kt consume orders --key alice --latest",
             "Print the current value of a key",
         ),
         ("kt consume orders --jq .offset", "Print a field of each record"),

@@ -165,13 +165,13 @@ fn records_show_what_hidden_configs_would() {
 }
 
 #[test]
-fn more_partitions_with_hidden_configs_warn_of_moved_keys_and_of_no_loss() {
+fn more_partitions_with_hidden_configs_are_refused_and_lose_nothing() {
     let (user, _broker) = open_cluster("");
     user.succeed("echo k:v | kt produce t -K : && kt acls add t --allow-principal 'User:*' --operation Read,Alter");
 
-    let done = user.run("kt topics alter t --partitions 2");
+    user.fail("kt topics alter t --partitions 2", "DescribeConfigs");
 
+    let done = user.run("kt topics alter t --partitions 2 --accept split-keys");
     assert_eq!(done.exit, 0, "{}", done.err());
-    assert!(done.err().contains("the keys of topic t move"), "{}", done.err());
     assert!(!done.err().contains("lose"), "{}", done.err());
 }

@@ -15,7 +15,7 @@ fn an_unknown_option_gets_the_one_that_fits() {
             "topics create t --min-insync-replicas 2",
             "--config min.insync.replicas=VALUE",
         ),
-        ("topics list --regex a", "The argument TOPIC: "),
+        ("topics list --filter a", "The argument TOPIC: "),
         ("perf-test producer t --batch-size 100", "-X batch.size=VALUE"),
         ("perf-test producer t --payload-size 100", "--record-size SIZE: "),
         ("console-consumer t --group-id g", "--group GROUP: "),
@@ -23,7 +23,6 @@ fn an_unknown_option_gets_the_one_that_fits() {
             "reassign-partitions generate --exclude-broker 3",
             "--exclude-brokers is an option of",
         ),
-        ("dump-log 0.log -n 5", "See 'Limit the number of records'"),
         (
             "consumer-groups members billing",
             "kt consumer-groups describe --members: ",

@@ -417,7 +417,7 @@ fn twin_commands_take_the_same_options() {
 const READ_FILES: &[&str] = &[
     "add-config-file", "against", "avsc", "command-config", "config", "config-a", "config-b", "consumer.config", "driver",
     "file", "files", "formatter-config", "from-backup", "from-config", "from-file", "from-plan", "http-config", "identity",
-    "json-schema", "key-schema", "offset-json-file", "payload-file", "producer.config", "proto", "proto-path",
+    "json-schema", "key-schema", "mounted", "offset-json-file", "payload-file", "producer.config", "proto", "proto-path",
     "reader-config", "reassignment-json-file", "secrets", "set", "snapshot", "to-config", "topics-to-move-json-file",
 ];
 /// Their commands deal with `-` themselves. `a_dash_is_never_the_name_of_a_written_file` runs them.

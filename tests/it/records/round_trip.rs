@@ -162,7 +162,11 @@ fn text_survives_jq_csv_and_other_partition_counts() {
     user.succeed(
         "{ echo key,value; kt consume source --jq '[.key, .value] | @csv'; } | kt produce csv --input-format csv --key-column key",
     );
-    assert_eq!(content("csv", "[.key, (.value | fromjson).value]"), expected);
+    // jq's @csv writes a NUL as `\0`.
+    assert_eq!(
+        content("csv", "[.key, (.value | fromjson).value]"),
+        expected.replace(r"\u0000", r"\\0")
+    );
 
     let import = |topic: &str| format!("kt produce {topic} --input-format jsonl --file export");
     user.warn(&import("wide"), "their keys place them");

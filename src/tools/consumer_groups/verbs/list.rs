@@ -16,9 +16,9 @@ use crate::consumer_groups::{ListGroups, consumer, of_topics};
 #[derive(Debug, clap::Args)]
 struct Filters {
     /// Only groups whose whole name matches this regular expression.
-    #[arg(value_name = "GROUP", value_parser = check_regex)]
+    #[arg(value_name = "PATTERN", value_parser = check_regex)]
     pattern: Option<String>,
-    /// The same as GROUP.
+    /// The same as PATTERN.
     #[arg(long, value_name = "REGEX", value_parser = check_regex, conflicts_with = "pattern")]
     regex: Option<String>,
     /// Only groups with an offset or an assignment in this topic. Repeatable.

@@ -180,7 +180,13 @@ fn a_topic_is_enough_and_the_result_says_what_was_measured() {
     ];
     let more = ["--num-records", "300", "--report", "report.html"];
     let sent = measure("producer", &[&more[..], &properties].concat());
-    let settings = json!({"num-records": "300", "record-size": "100", "throughput": "-1", "linger.ms": "7"});
+    let settings = json!({
+        "num-records": "300",
+        "record-size": "100",
+        "throughput": "-1",
+        "linger.ms": "7",
+        "max.in.flight.requests.per.connection": "5",
+    });
     assert_eq!((&sent["bytes"], &sent["settings"]), (&json!(30_000), &settings));
     assert_eq!((&sent["topic"], &sent["partitions"]), (&json!(topic), &json!(3)));
     let cluster = sent["cluster_id"].as_str().expect("an id");

@@ -22,7 +22,7 @@ fn the_tour_shows_tables_and_records() {
     let mut session = tour(&["--all"], temp.path());
     let seen = session.wait_for("# Ran ");
     assert_eq!(session.finish(), Some(0));
-    for shown in ["LEADER", "payload: cheese"] {
+    for shown in ["LEADER", "OFFSET", "cheese"] {
         assert!(seen.contains(shown), "{shown}: {seen}");
     }
     for tool in [

@@ -17,6 +17,11 @@ fn with_groups(home: &Path, groups: &[&str]) -> Broker {
     };
     run(&["console-producer", "t"], b"1\n");
     for group in groups {
+        // A name with a star is a pattern until a group has it.
+        if group.contains('*') {
+            run(&["consume", "t", "--group", group, "-n", "1"], b"");
+        }
+
         run(
             &[
                 "consumer-groups",

@@ -180,7 +180,7 @@ fn a_mistyped_property_is_named() {
         "echo x | kt console-producer t --reader-property parse.keys=true",
         "Did you mean parse.key?",
     );
-    user.warn(
+    user.fail(
         "kt console-consumer t --last 1 --formatter-property print.header=true",
         "did you mean print.headers?",
     );
