@@ -4,16 +4,16 @@
 //! such bytes, because they depend on the schema's id and version. So a [`DecodedKey`] is compared after decoding.
 
 use std::collections::HashMap;
-use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
+use std::sync::{Arc, OnceLock};
 
 use futures_util::StreamExt;
 use kt_formats::boxed;
 use serde_json::Value;
 
 use super::{Decoder, Partitions, Received, Span};
-use crate::write_target::Target;
+use crate::write_target::{KeyLayout, Target};
 
 /// A topic with fewer offsets to read is read whole. That is about as fast as sampling its keys, and it is exact.
 const MIN_OFFSETS_TO_SAMPLE: i64 = 50_000;
@@ -27,6 +27,10 @@ pub struct RawKey {
     is_found: AtomicBool,
     has_seen_text: AtomicBool,
     has_seen_binary: AtomicBool,
+    /// The topics of which [`Self::narrow`] has kept one partition.
+    layouts: OnceLock<HashMap<Arc<str>, KeyLayout>>,
+    /// Whether that partition has a key that belongs elsewhere.
+    has_seen_stray: AtomicBool,
 }
 
 impl RawKey {
@@ -36,6 +40,8 @@ impl RawKey {
             is_found: AtomicBool::new(false),
             has_seen_text: AtomicBool::new(false),
             has_seen_binary: AtomicBool::new(false),
+            layouts: OnceLock::new(),
+            has_seen_stray: AtomicBool::new(false),
         }
     }
 
@@ -45,6 +51,13 @@ impl RawKey {
         if key == self.bytes {
             self.is_found.store(true, Relaxed);
             return true;
+        }
+
+        if self
+            .home_of(record.topic, key)
+            .is_some_and(|home| home != record.partition)
+        {
+            self.has_seen_stray.store(true, Relaxed);
         }
 
         if !self.has_seen_text.load(Relaxed) {
@@ -57,14 +70,25 @@ impl RawKey {
         false
     }
 
-    /// Whether any record has matched.
-    pub fn is_found(&self) -> bool {
-        self.is_found.load(Relaxed)
+    /// `None` unless the search of the topic is narrowed.
+    fn home_of(&self, topic: &str, key: &[u8]) -> Option<i32> {
+        // Some partitioners spread an empty key.
+        if key.is_empty() {
+            return None;
+        }
+
+        self.layouts.get()?.get(topic)?.partition(key)
+    }
+
+    /// Whether the partitions that [`Self::narrow`] has dropped may have the key. A sample cannot prove a key absent.
+    /// And a producer with another partitioner, which the sample has missed, leaves strays in every partition.
+    pub fn may_be_elsewhere(&self) -> bool {
+        !self.is_found.load(Relaxed) || self.has_seen_stray.load(Relaxed)
     }
 
     /// Whether all keys so far were other ones, and none of them was text.
     pub fn has_seen_only_binary_keys(&self) -> bool {
-        !self.is_found() && self.has_seen_binary.load(Relaxed) && !self.has_seen_text.load(Relaxed)
+        !self.is_found.load(Relaxed) && self.has_seen_binary.load(Relaxed) && !self.has_seen_text.load(Relaxed)
     }
 
     /// Keeps only the key's partition of each large topic whose keys one partitioner has placed. Returns whether any
@@ -85,21 +109,31 @@ impl RawKey {
         let lookups = offsets_by_topic.into_keys().map(|topic| async move {
             let layout = Target::of_client(props, &topic).key_layout().await;
 
-            (topic, layout.partition(&self.bytes))
+            (topic, layout)
         });
-        let chosen: HashMap<Arc<str>, Option<i32>> = futures_util::stream::iter(lookups)
+        let layouts = futures_util::stream::iter(lookups)
             .buffer_unordered(CONCURRENT_SAMPLES)
             .collect()
             .await;
+        self.layouts.get_or_init(|| layouts);
 
         let span_count = spans.len();
-        spans.retain(|span| {
-            let only = chosen.get(&span.partition.topic).copied().flatten();
-            only.is_none_or(|number| number == span.partition.partition)
-        });
+        spans.retain(|span| !self.is_dropped(span));
         partitions.included = spans.iter().map(|span| span.partition.clone()).collect();
 
         spans.len() < span_count
+    }
+
+    /// Keeps only the partitions that [`Self::narrow`] has dropped.
+    pub fn keep_dropped(&self, partitions: &mut Partitions, spans: &mut Vec<Span>) {
+        spans.retain(|span| self.is_dropped(span));
+        partitions.included = spans.iter().map(|span| span.partition.clone()).collect();
+    }
+
+    fn is_dropped(&self, span: &Span) -> bool {
+        let home = self.home_of(&span.partition.topic, &self.bytes);
+
+        home.is_some_and(|home| home != span.partition.partition)
     }
 }
 

@@ -122,10 +122,26 @@ fn a_large_topic_is_read_whole_only_if_the_place_of_the_key_is_in_doubt() {
         assert_eq!(user.succeed(&format!("kt consume t {selection} {options}")), "v\nv\n");
         network.count(Fetch)
     };
-    assert!(fetches("--key k7") * 2 < fetches("--filter key=k7"));
+    // The partition of this key has no stray.
+    assert!(fetches("--key k8") * 2 < fetches("--filter key=k8"));
 
     for key in ["stray0", "stray1"] {
         assert_eq!(user.succeed(&format!("kt consume t --key {key}")), "v\n");
+    }
+
+    // Neither end of a partition shows this backfill.
+    user.succeed("kt topics create mixed --partitions 4");
+    user.succeed(
+        "seq -f 'a%g:old' 40000 | kt produce mixed -K : &&
+         seq -f 'a%g:new' 100 | kt produce mixed -K : -X partitioner=consistent &&
+         seq -f 'b%g:x' 20000 | kt produce mixed -K :",
+    );
+    for key in ["a1", "a2", "a3"] {
+        assert_eq!(
+            user.succeed(&format!("kt consume mixed --key {key} | sort")),
+            "new\nold\n"
+        );
+        assert_eq!(user.succeed(&format!("kt consume mixed --key {key} --latest")), "new\n");
     }
 
     user.succeed("kt topics alter t --partitions 11 && seq 2000 | sed 's/.*/k&:w/' | kt produce t -K :");

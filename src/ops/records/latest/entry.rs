@@ -68,11 +68,6 @@ impl Entry {
         self.timestamp.ms().unwrap_or(-1)
     }
 
-    /// Compares entries of different partitions. Within one millisecond, a deletion counts as the newer one.
-    pub fn is_as_new_as(&self, other: &Self) -> bool {
-        (self.timestamp_ms(), self.is_tombstone()) >= (other.timestamp_ms(), other.is_tombstone())
-    }
-
     pub fn to_record(&self, partition: &TopicPartition) -> OwnedRecord {
         let mut rest = &self.fields[..];
         let received = Received {

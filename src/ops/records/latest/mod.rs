@@ -1,7 +1,8 @@
 //! Finds the current value of each key, in one pass over the topic and in bounded memory.
 //!
 //! Keys are equal if their bytes are, as for log compaction. Within a partition, the record with the highest offset is the
-//! current one. Offsets cannot be compared between partitions, so there the newer timestamp decides.
+//! current one. Offsets cannot be compared between partitions, so there the newer timestamp decides. As in
+//! compaction, a tombstone has no effect on the other partitions.
 //!
 //! A `table` holds the last record of each key. When it is full, it is sorted and written to a temporary file, a `run`.
 //! At the end the runs are merged, so the values come in the order of their keys. Nothing is decoded or filtered before
@@ -248,7 +249,7 @@ impl Values {
                 continue;
             };
 
-            if !entry.is_tombstone() && self.times.contains(entry.timestamp_ms()) {
+            if self.times.contains(entry.timestamp_ms()) {
                 let record = entry.to_record(&self.sources[entry.source as usize].partition);
 
                 bytes += record.size_in_bytes();
@@ -258,11 +259,10 @@ impl Values {
         Ok(batch)
     }
 
-    /// Takes the entries that the partitions have for the next key, and returns the newest that still exists.
+    /// Takes the entries that the partitions have for the next key, and returns the newest value that still exists.
     fn next_key(&mut self) -> io::Result<Option<Entry>> {
         let mut newest: Option<Entry> = None;
         let mut partitions = 0;
-        let mut has_value = false;
 
         while let Some(entry) = self.next.take() {
             self.next = self.merge.next_entry()?;
@@ -270,9 +270,9 @@ impl Values {
 
             if entry.offset >= self.sources[entry.source as usize].log_start {
                 partitions += 1;
-                has_value |= !entry.is_tombstone();
 
-                if newest.as_ref().is_none_or(|known| entry.is_as_new_as(known)) {
+                let is_newer = |known: &Entry| entry.timestamp_ms() >= known.timestamp_ms();
+                if !entry.is_tombstone() && newest.as_ref().is_none_or(is_newer) {
                     newest = Some(entry);
                 }
             }
@@ -281,7 +281,7 @@ impl Values {
             }
         }
 
-        if partitions > 1 && has_value {
+        if partitions > 1 && newest.is_some() {
             self.split_keys += 1;
         }
         Ok(newest)

@@ -67,17 +67,17 @@ fn the_size_of_the_table_does_not_change_the_result() {
 }
 
 #[test]
-fn between_partitions_the_newer_timestamp_decides() {
+fn between_partitions_the_newer_value_wins_and_a_tombstone_deletes_nothing() {
     let mut collector = collector(usize::MAX);
     insert(&mut collector, 0, 1, 20, "moved", Some("new"));
     insert(&mut collector, 1, 7, 10, "moved", Some("old"));
-    insert(&mut collector, 0, 2, 30, "deleted", None);
-    insert(&mut collector, 1, 8, 30, "deleted", Some("old"));
+    insert(&mut collector, 0, 2, 35, "missed", None);
+    insert(&mut collector, 1, 8, 30, "missed", Some("old"));
     insert(&mut collector, 0, 3, 40, "erased", None);
     insert(&mut collector, 1, 9, 40, "erased", None);
 
     let mut values = collector.finish().unwrap();
-    assert_eq!(lines(&mut values), ["a moved new"]);
+    assert_eq!(lines(&mut values), ["a missed old", "a moved new"]);
     assert_eq!(values.split_keys, 2);
 }
 

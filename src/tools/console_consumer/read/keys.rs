@@ -15,7 +15,7 @@ pub(super) enum KeySearch {
     NotNarrowed,
     /// Only the one where the topic's partitioner puts the key.
     Narrowed,
-    /// All, because that one does not have it.
+    /// The others, after that one has raised doubts.
     Widened,
 }
 
@@ -28,8 +28,12 @@ impl<'a> Session<'a> {
     pub(super) async fn narrow_to_key(&mut self, partitions: &mut Partitions, spans: &mut Vec<Span>) {
         let Some(key) = self.raw_key() else { return };
 
+        if self.key_search == KeySearch::Widened {
+            return key.keep_dropped(partitions, spans);
+        }
+
         let has_whole_topics = self.source.reading.partitions.is_empty() && self.incomplete.is_empty();
-        if !has_whole_topics || self.key_search == KeySearch::Widened {
+        if !has_whole_topics {
             return;
         }
 
@@ -39,10 +43,10 @@ impl<'a> Session<'a> {
         }
     }
 
-    /// Returns whether to read again. The partitioner is known only from a sample, which cannot prove a key absent.
+    /// Returns whether the other partitions must be read too.
     pub(super) fn widen_key_search(&mut self) -> bool {
-        let is_missing = self.raw_key().is_some_and(|key| !key.is_found());
-        if self.key_search != KeySearch::Narrowed || !is_missing || self.is_complete() {
+        let is_in_doubt = self.raw_key().is_some_and(RawKey::may_be_elsewhere);
+        if self.key_search != KeySearch::Narrowed || !is_in_doubt || self.is_complete() {
             return false;
         }
 
@@ -50,21 +54,21 @@ impl<'a> Session<'a> {
         true
     }
 
-    /// Prints nothing unless the whole range can be read, because an unread record may replace any value.
+    /// Prints nothing unless the whole range can be read, because an unread record may replace any value. For the
+    /// same reason it reads all partitions, also for one key.
     pub(super) async fn print_latest(
         &mut self,
         topics: &[Topics],
         range: Range,
         until_offset: Option<i64>,
     ) -> Result<(), End> {
-        let (mut partitions, mut spans) = self.find_spans(topics, range).await?;
+        let (partitions, mut spans) = self.find_spans(topics, range).await?;
         if !self.incomplete.is_empty() {
             self.has_explained_emptiness = true;
             return Ok(());
         }
 
         end_spans_at(&mut spans, until_offset);
-        self.narrow_to_key(&mut partitions, &mut spans).await;
 
         let until_time = Times {
             from: None,
@@ -91,8 +95,8 @@ impl<'a> Session<'a> {
 
         if values.split_keys > 0 {
             self.note(Some(format!(
-                "note: found {} in more than one partition. The record with the newest timestamp counts, but \
-                 compaction keeps the others too",
+                "note: found {} in more than one partition. The newest value counts. A tombstone deletes only the value \
+                 in its own partition, and compaction keeps the others",
                 count(values.split_keys as usize, "key")
             )))?;
         }
