@@ -6,7 +6,7 @@ use kt_client::producer::KeyPlacement;
 
 use super::key_layout::is_convincing;
 use super::sample::Sampled;
-use super::{KeyLayout, Outline, Partitioner, Target};
+use super::{KeyLayout, Lookup, Outline, Partitioner, Target};
 use crate::harm::{Harm, HarmId};
 use crate::records::OwnedRecord;
 
@@ -26,9 +26,14 @@ impl Target {
     /// Checks that no record parts a key of a compacted topic from its old values. Every writer of keys calls this. The
     /// topic must exist, and is read only once, and only if it is compacted.
     pub async fn check_keys<'a>(&mut self, records: impl IntoIterator<Item = Outline<'a>>) -> Option<Harm> {
-        let mut keyed = records.into_iter().filter(|record| record.key.is_some()).peekable();
-        keyed.peek()?;
+        let keyed: Vec<_> = records.into_iter().filter(|record| record.key.is_some()).collect();
+        if keyed.is_empty() {
+            return None;
+        }
 
+        if keyed.iter().any(|record| record.value.is_empty()) {
+            self.expect_tombstones().await;
+        }
         if !self.facts().await?.can_split_keys() {
             return None;
         }
@@ -42,7 +47,7 @@ impl Target {
         let homes = self.key_homes.as_ref();
         let missed_keys = homes.map_or(0, |homes| homes.missed_keys(writer));
 
-        keyed.find_map(|record| match record.partition {
+        keyed.into_iter().find_map(|record| match record.partition {
             Some(partition) => homes?.check_named(&self.topic, record, partition),
             None if ignores_keys => Some(self.scattered_keys()),
             None if missed_keys > 0 => homes?.check_hashed(&self.topic, record.key?, writer, missed_keys),
@@ -56,6 +61,20 @@ impl Target {
         let Some(homes) = &self.key_homes else { return false };
 
         names_partitions || homes.missed_keys(self.key_placement()) > 0
+    }
+
+    /// For a user who may not read the cleanup policy, a tombstone is the reason to look where the keys are.
+    async fn expect_tombstones(&mut self) {
+        let Some(mut facts) = self.facts().await else { return };
+        let could_split_keys = facts.can_split_keys();
+
+        facts.gets_tombstones = true;
+        self.lookup = Lookup::Done(Some(facts));
+
+        // A sample for other purposes has too few keys.
+        if facts.can_split_keys() && !could_split_keys {
+            self.sample = None;
+        }
     }
 
     fn unread_keys(&self, why: &str) -> Harm {

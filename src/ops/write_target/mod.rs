@@ -58,12 +58,16 @@ pub struct Facts {
     pub limits: Limits,
     /// False if the cluster says that this user may not read the records.
     may_read: bool,
+    /// Whether the writer has a tombstone, and so takes the topic for compacted.
+    gets_tombstones: bool,
 }
 
 impl Facts {
     /// Whether a key can get into a second partition, where it does not replace its old value.
     pub fn can_split_keys(&self) -> bool {
-        self.limits.is_compacted && self.partitions > 1
+        let may_be_compacted = self.limits.is_compacted || (self.limits.is_assumed && self.gets_tombstones);
+
+        may_be_compacted && self.partitions > 1
     }
 }
 
@@ -262,6 +266,7 @@ async fn look_up(admin: Admin, topic: String) -> Option<Facts> {
         partitions: described.partitions.len(),
         limits: limits.unwrap_or_else(Limits::assumed),
         may_read: operations == i32::MIN || operations & READ != 0,
+        gets_tombstones: false,
     })
 }
 

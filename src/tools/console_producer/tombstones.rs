@@ -20,6 +20,9 @@ pub(super) async fn plan(
     };
     writer.write(&mut record).map_err(CliError::failed)?;
     let key = record.key.unwrap_or_default();
+    if key.is_empty() {
+        return Err(CliError::usage("--key is empty; is a variable not set?"));
+    }
 
     let mut target = Target::of_client(props, topic);
     target.request_facts().await;

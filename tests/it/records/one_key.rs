@@ -45,6 +45,7 @@ fn an_unseen_key_goes_where_the_partitioner_puts_it() {
 
     assert_eq!(tombstones(&user, "user42"), user.succeed(r"kt consume plain -f '%p\n'"));
     user.warn("kt produce plain -k user42 --tombstone", "not compacted");
+    user.fail("kt produce t -k '' --tombstone", "is a variable not set?");
     user.fail("kt produce missing -k user42 --tombstone", "there is no topic");
 }
 
@@ -64,6 +65,22 @@ fn a_key_is_not_erased_blindly() {
         "kt produce t -k ann --tombstone --accept split-keys",
         "cannot tell whether",
     );
+}
+
+#[test]
+fn a_tombstone_among_lines_is_checked_also_if_the_cleanup_policy_is_hidden() {
+    let (user, _broker) = User::with_broker(&format!(
+        "{COMPACTED} --override allow.everyone.if.no.acl.found=true --override super.users=User:admin"
+    ));
+    let crc32 = "-X partitioner=consistent_random";
+    user.succeed(&format!(
+        "seq -f k%g:v 20 | kt produce t -K : {crc32} && kt acls add t --allow-principal 'User:*' --operation Read,Write"
+    ));
+
+    let delete_all = "seq -f k%g: 20 | kt produce t -K : --null ''";
+    user.fail(delete_all, crc32);
+    user.succeed(&format!("{delete_all} {crc32}"));
+    assert_eq!(user.succeed("kt consume t --latest"), "");
 }
 
 #[test]
