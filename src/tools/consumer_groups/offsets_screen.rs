@@ -16,7 +16,17 @@ const ID_CHARS: usize = 8;
 const UUID_CHARS: usize = 36;
 
 /// Programs get the sheet as it is. With `is_verbose`, a terminal also gets all its columns.
-pub(super) fn print(ui: &mut Ui, mut sheet: Sheet, is_verbose: bool) -> CliResult {
+pub(super) fn print(ui: &mut Ui, sheet: Sheet, is_verbose: bool) -> CliResult {
+    print_with_unlisted(ui, sheet, is_verbose, &HashMap::new())
+}
+
+/// `unlisted` says for each group how many partitions of its topics have no row.
+pub(super) fn print_with_unlisted(
+    ui: &mut Ui,
+    mut sheet: Sheet,
+    is_verbose: bool,
+    unlisted: &HashMap<String, usize>,
+) -> CliResult {
     if !ui.shows_tables() {
         return sheet.print(ui);
     }
@@ -32,7 +42,11 @@ pub(super) fn print(ui: &mut Ui, mut sheet: Sheet, is_verbose: bool) -> CliResul
         shorten_members(&mut sheet, ui.screen_width().unwrap_or(usize::MAX));
     }
 
-    let totals = total_lags(&sheet);
+    let mut totals = total_lags(&sheet);
+    for (group, total) in &mut totals {
+        total.unknown_partitions += unlisted.get(group).copied().unwrap_or(0);
+    }
+
     ui.paged(|ui| {
         sheet.print(ui)?;
         print_totals(ui, &totals)

@@ -1,6 +1,6 @@
 //! `--describe`: prints committed offsets and lag, members, or state.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use kt_client::ApiError;
 use kt_client::admin::{Admin, GroupDescription, GroupState, IsolationLevel, MemberDescription, OffsetSpec};
@@ -367,7 +367,32 @@ async fn offsets(
             json!(owner.map(|o| &o.2)),
         ]);
     }
+
+    if ui.shows_tables() && !filter.is_narrowing() {
+        let unlisted = count_unlisted(&service.admin, &shown).await;
+        return offsets_screen::print_with_unlisted(ui, sheet, request.is_verbose, &unlisted);
+    }
     offsets_screen::print(ui, sheet, request.is_verbose)
+}
+
+/// For each group, how many partitions of its topics have no row, because they have neither a commit nor a member.
+async fn count_unlisted(admin: &Admin, rows: &[Row]) -> HashMap<String, usize> {
+    let mut listed = HashMap::<_, usize>::new();
+    for row in rows {
+        *listed.entry((&row.group, &*row.tp.topic)).or_default() += 1;
+    }
+
+    let topics: HashSet<_> = listed.keys().map(|(_, topic)| (*topic).to_owned()).collect();
+    let topics: Vec<_> = topics.into_iter().collect();
+    let described: HashMap<_, _> = admin.describe_topics(&topics, false).await.into_iter().collect();
+
+    let mut unlisted = HashMap::new();
+    for ((group, topic), row_count) in listed {
+        if let Some(Ok(description)) = described.get(topic) {
+            *unlisted.entry(group.clone()).or_default() += description.partitions.len().saturating_sub(row_count);
+        }
+    }
+    unlisted
 }
 
 /// Each group's partitions: assigned ones first, starting with the member that has the most, then unassigned ones.

@@ -140,6 +140,9 @@ fn a_group_has_a_total_lag_although_a_partition_lacks_a_commit() {
 
     let (user, _broker) = User::with_broker("--topic orders:2");
     user.succeed("seq 7 | kt produce orders -p 0 && kt groups reset g -t orders:0 --to-offset 2 --execute");
+    let stopped = on_terminal(&user, "NO_COLOR=1 kt groups describe g");
+    assert!(stopped.contains("total lag: 5, without 1 partition"), "{stopped}");
+
     let mut consumer = user.start(&format!(
         "kt console-consumer orders -g g -X enable.auto.commit=false -X client.id={CLIENT_ID} >&2"
     ));
