@@ -171,6 +171,16 @@ def for_macos(platform: Platform) -> dict[str, str]:
     }
 
 
+def for_windows(platform: Platform) -> dict[str, str]:
+    """Cargo and CMake find MinGW by themselves, but simdjson needs the variant that has `std::mutex`."""
+    return {
+        f"CXX_{platform.rust.replace('-', '_')}": "x86_64-w64-mingw32-g++-posix",
+        cargo_variable(platform, "LINKER"): "x86_64-w64-mingw32-gcc-posix",
+        # Windows does not have MinGW's C++ library.
+        "CXXSTDLIB": "static:-bundle=stdc++",
+    }
+
+
 def linux_link_options() -> list[str]:
     """Packed relocations (RELR) take a fiftieth of the 3 MB that each start would read. The musl of older toolchains
     cannot apply them, and its programs would crash."""
@@ -190,8 +200,7 @@ def compile_binary(build: Build) -> Path:
         case "macos":
             command, variables = "zigbuild", for_macos(platform)
         case _:
-            # Cargo and CMake find MinGW by themselves. Windows does not have its C++ library.
-            command, variables = "build", {"CXXSTDLIB": "static:-bundle=stdc++"}
+            command, variables = "build", for_windows(platform)
     subprocess.run(["rustup", "target", "add", platform.rust], check=True)
     cargo = ["cargo", command, "--locked", "--bin=kt", f"--profile={profile}", f"--target={platform.rust}"]
     features = ["--features=sql"] if build.has_sql else []
