@@ -101,8 +101,8 @@ pub enum Error {
     #[error("Topic '{}' does not exist", .0.join("' and '"))]
     MissingTopics(Vec<String>),
     #[error(
-        "'{typed}' is a regular expression here, and would not match what it does in a shell; write '{meant}', or \
-         '({typed})' if you mean it"
+        "'{typed}' is a regular expression here, and would not match what it does in a shell; write '{meant}'{}",
+        if typed.starts_with(['*', '?']) { String::new() } else { format!(", or '({typed})' if you mean it") }
     )]
     Glob { typed: String, meant: String },
     #[error("no other topic matches, so nothing was changed")]

@@ -18,7 +18,22 @@ impl TopicFilter {
     /// # Errors
     /// `PATTERN is an invalid regex.`
     pub fn include(raw: &str) -> Result<Self, String> {
-        let regex = raw.trim().replace(',', "|").replace(' ', "");
+        Self::compile(&raw.replace(',', "|"))
+    }
+
+    /// Like [`Self::include`], but the comma of a quantifier such as `{1,4}` stays.
+    pub(super) fn of_term(raw: &str) -> Result<Self, String> {
+        let mut is_in_braces = false;
+        let letters = raw.chars().map(|letter| {
+            is_in_braces = letter == '{' || (is_in_braces && letter != '}');
+            if letter == ',' && !is_in_braces { '|' } else { letter }
+        });
+
+        Self::compile(&letters.collect::<String>())
+    }
+
+    fn compile(raw: &str) -> Result<Self, String> {
+        let regex = raw.trim().replace(' ', "");
         let regex = regex.trim_matches(|c| c == '"' || c == '\'');
         match JavaRegex::new(regex) {
             Ok(compiled) => Ok(Self {

@@ -67,6 +67,14 @@ impl Term {
         }
     }
 
+    /// A regular expression that matches the same topics. The dots of a name match only dots.
+    pub fn regex(&self) -> String {
+        match self {
+            Self::Name(name) => name.replace('.', "[.]"),
+            Self::Pattern(pattern) => pattern.clone(),
+        }
+    }
+
     /// The regular expression that was probably meant, if this looks like a shell's pattern.
     ///
     /// `ev-*` is `ev` with any number of dashes, so it matches the topic `ev`, and not `ev-1`.
@@ -306,8 +314,11 @@ async fn report_unmatched(
 }
 
 fn matches(pattern: &str, topics: &[String]) -> Result<Vec<String>, Error> {
-    let filter =
-        TopicFilter::include(pattern).map_err(|why| ApiError::with_class("java.lang.RuntimeException", why))?;
+    select(TopicFilter::include(pattern), topics)
+}
+
+fn select(filter: Result<TopicFilter, String>, topics: &[String]) -> Result<Vec<String>, Error> {
+    let filter = filter.map_err(|why| ApiError::with_class("java.lang.RuntimeException", why))?;
 
     filter
         .select(topics.iter().cloned(), false)
@@ -323,7 +334,7 @@ fn matches_by_term(terms: &[Term], topics: &[String]) -> Result<Vec<Vec<String>>
     for term in terms {
         by_term.push(match term {
             Term::Name(name) => by_name[name.as_str()].clone(),
-            Term::Pattern(pattern) => matches(pattern, topics)?,
+            Term::Pattern(pattern) => select(TopicFilter::of_term(pattern), topics)?,
         });
     }
     Ok(by_term)

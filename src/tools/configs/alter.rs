@@ -2,7 +2,7 @@
 //!
 //! Changes configurations (with IncrementalAlterConfigs), quotas and SCRAM credentials.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 
 use indexmap::IndexMap;
@@ -136,6 +136,7 @@ impl Verb for Args {
             changes: in_kafkas_order(&with_units_expanded(ui, added)?, deleted)?,
             lists,
             passes_unknown_quotas: true,
+            occasion: Occasion::Named,
         };
         alter.check(ui)?;
 
@@ -151,7 +152,7 @@ impl Verb for Args {
         let controllers = request.controllers.as_deref();
         let admin = session.admin_over_controllers(ui, controllers, access).await?;
 
-        patterns::expand(ui, &admin, &mut request.alter.entities, Usage::Change).await?;
+        request.alter.expand_patterns(ui, &admin).await?;
         run(ui, session, &admin, request.alter).await
     }
 }
@@ -243,6 +244,7 @@ pub(crate) struct AlterEntities {
     pub lists: Vec<ListChange>,
     /// Whether the cluster decides on quotas that `kt` does not know. Kafka's script refuses them.
     pub passes_unknown_quotas: bool,
+    pub occasion: Occasion,
 }
 
 /// Which of Kafka's APIs makes the changes.
@@ -301,7 +303,7 @@ async fn alter_all(ui: &mut Ui, session: &Session, admin: &Admin, request: &Alte
     if all.len() > 1 && !session.is_dry_run() {
         validate(admin, &all, &mut plans).await?;
     }
-    crate::front::review(ui, admin, &plans.edits(), Occasion::Named).await?;
+    crate::front::review(ui, admin, &plans.edits(), request.occasion).await?;
 
     let ends = apply_together(admin, config_changes(&all)).await;
 
@@ -375,6 +377,17 @@ async fn validate(admin: &Admin, all: &[(&Entity, CliResult<Prepared>)], plans: 
 }
 
 impl AlterEntities {
+    /// A terminal is then asked about the matches, because they may be more than the user expects.
+    pub async fn expand_patterns(&mut self, ui: &mut Ui, admin: &Admin) -> CliResult {
+        let typed: HashSet<_> = self.entities.iter().map(|entity| entity.names.clone()).collect();
+        patterns::expand(ui, admin, &mut self.entities, Usage::Change).await?;
+
+        if self.entities.iter().any(|entity| !typed.contains(&entity.names)) {
+            self.occasion = Occasion::Listed;
+        }
+        Ok(())
+    }
+
     /// Makes the checks that need no cluster. [`run`] makes them as well, but in Kafka's order, between its requests.
     pub fn check(&self, ui: &Ui) -> CliResult {
         for entity in &self.entities {
@@ -404,6 +417,7 @@ impl AlterEntities {
             changes: credentials,
             lists: Vec::new(),
             passes_unknown_quotas: false,
+            occasion: Occasion::Named,
         })
     }
 

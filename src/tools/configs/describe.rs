@@ -388,7 +388,7 @@ fn scala_set_order(mut names: Vec<String>) -> Vec<String> {
     names
 }
 
-pub(super) async fn group_ids(admin: &Admin) -> CliResult<Vec<String>> {
+async fn group_ids(admin: &Admin) -> CliResult<Vec<String>> {
     let listed = admin.list_groups(&ListGroupsOptions::default()).await?;
     match listed.errors.into_iter().next() {
         Some(e) => Err(e.into()),

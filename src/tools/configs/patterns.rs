@@ -4,11 +4,9 @@ use indexmap::IndexSet;
 use kt_client::admin::Admin;
 use kt_frame::args::configs::entity::{Entity, EntityType};
 use kt_frame::{CliResult, Ui};
-use kt_ops::groups::Groups;
 use kt_ops::topics::Usage;
 
-use super::describe::group_ids;
-use crate::front::{expand_topics, failure};
+use crate::front::{expand_groups, expand_topics};
 
 /// Afterwards no entity repeats, because Kafka refuses a request that has one twice. All `entities` have the same types.
 pub(super) async fn expand(ui: &mut Ui, admin: &Admin, entities: &mut Vec<Entity>, usage: Usage) -> CliResult {
@@ -33,18 +31,4 @@ pub(super) async fn expand(ui: &mut Ui, admin: &Admin, entities: &mut Vec<Entity
     };
     *entities = IndexSet::<String>::from_iter(names).into_iter().map(entity).collect();
     Ok(())
-}
-
-async fn expand_groups(ui: &Ui, admin: &Admin, names: Vec<String>) -> CliResult<Vec<String>> {
-    let resolved = Groups::Named(names).with_patterns_resolved(admin).await;
-
-    match resolved.map_err(|e| failure(ui, e))? {
-        Groups::Named(names) | Groups::Selected(names) => Ok(names),
-        pattern => {
-            let mut existing = group_ids(admin).await?;
-            existing.sort();
-
-            pattern.filter(existing, |name| name).map_err(|e| failure(ui, e))
-        }
-    }
 }

@@ -8,12 +8,12 @@ use kt_frame::cluster::Session;
 use kt_frame::definition::{Command, Verb};
 use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::operations;
-use kt_ops::topics::Usage;
+use kt_ops::plan::Occasion;
 
 use super::alter::{self, AlterEntities};
 use super::changes::{in_kafkas_order, split_names};
 use super::entities::{ENTITY, EntityArgs, OTHER_ENTITIES};
-use super::{altered, get, patterns, wait_for_brokers};
+use super::{altered, get, wait_for_brokers};
 
 pub(super) static COMMAND: Command = Command {
     name: "configs unset",
@@ -67,6 +67,7 @@ impl Verb for Args {
             changes: in_kafkas_order(&Properties::new(), keys)?,
             lists: Vec::new(),
             passes_unknown_quotas: true,
+            occasion: Occasion::Named,
         };
         alter.check(ui)?;
 
@@ -82,7 +83,7 @@ impl Verb for Args {
         let controllers = request.controllers.as_deref();
         let admin = session.admin_over_controllers(ui, controllers, access).await?;
 
-        patterns::expand(ui, &admin, &mut request.alter.entities, Usage::Change).await?;
+        request.alter.expand_patterns(ui, &admin).await?;
         wait_for_brokers(ui, &admin, &request.alter.entities).await?;
         if let Err(e) = get::check_keys(ui, &admin, &request.alter.entities, &request.alter.changes.deleted).await {
             return Err(explain_further_topics(ui, &admin, &request.alter).await.unwrap_or(e));

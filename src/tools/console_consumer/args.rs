@@ -12,6 +12,7 @@ use kt_frame::records::reading::FilterArgs;
 use kt_frame::ui::Format;
 use kt_frame::{CliError, CliResult, Dialect, Ui};
 use kt_lines::format;
+use kt_ops::topics::{Term, is_pattern};
 
 use super::client::ClientSettings;
 use super::key::Key;
@@ -43,7 +44,7 @@ const FORMATTER_PROPERTIES: &[&str] = &[
 #[derive(Debug, clap::Args)]
 #[command(group(ArgGroup::new("topics").required(true).multiple(true).args(["names", "topic", "include"])))]
 pub(crate) struct ConsumingArgs {
-    /// Topics to read.
+    /// Names, or regular expressions.
     #[arg(value_name = "TOPIC", value_parser = names::parse)]
     names: Vec<String>,
     /// The topic, as an option.
@@ -141,7 +142,13 @@ impl ConsumingArgs {
         }
 
         let topics: IndexSet<_> = self.topic.iter().chain(&self.names).cloned().collect();
-        Subscription::Topics(topics.into_iter().collect())
+        if !topics.iter().any(|topic| is_pattern(topic)) {
+            return Subscription::Topics(topics.into_iter().collect());
+        }
+
+        let terms = topics.iter().flat_map(|topic| Term::list(topic));
+        let alternatives: Vec<_> = terms.map(|term| term.regex()).collect();
+        Subscription::Pattern(alternatives.join("|"))
     }
 
     pub fn client_settings(&self, ui: &Ui, defaults: Defaults, reading: &Reading) -> ClientSettings {

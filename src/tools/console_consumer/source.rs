@@ -37,7 +37,7 @@ impl Source {
         };
 
         let regex = JavaRegex::new(pattern).map_err(|why| {
-            let text = format!("--include '{pattern}' is not a regular expression: {why}");
+            let text = format!("the pattern '{pattern}' is not a regular expression: {why}");
             ApiError::with_class("java.util.regex.PatternSyntaxException", text)
         })?;
         Ok(vec![Topics::Matching(Pattern::new(move |name| {

@@ -4,12 +4,13 @@
 mod errors;
 mod warnings;
 
-use kt_client::admin::Admin;
+use kt_client::admin::{Admin, ListGroupsOptions};
 use kt_frame::args::time::describe_time;
 use kt_frame::cluster::nearest;
 use kt_frame::ui::Format;
 use kt_frame::ui::progress::{self, Work};
 use kt_frame::{CliResult, Ui};
+use kt_ops::groups::Groups;
 use kt_ops::harm::Consent;
 use kt_ops::operations::{Error, Front, Progress, Warning};
 use kt_ops::plan::{Edit, Gate, Occasion};
@@ -45,6 +46,22 @@ pub(crate) async fn expand_topics(ui: &mut Ui, admin: &Admin, arguments: &mut Ve
         .await?;
     }
     Ok(())
+}
+
+/// The same for groups of any kind.
+pub(crate) async fn expand_groups(ui: &Ui, admin: &Admin, names: Vec<String>) -> CliResult<Vec<String>> {
+    let resolved = Groups::Named(names).with_patterns_resolved(admin).await;
+
+    match resolved.map_err(|e| failure(ui, e))? {
+        Groups::Named(names) | Groups::Selected(names) => Ok(names),
+        pattern => {
+            let listed = admin.list_groups(&ListGroupsOptions::default()).await?.all()?;
+            let mut existing: Vec<_> = listed.into_iter().map(|group| group.group_id).collect();
+            existing.sort();
+
+            pattern.filter(existing, |name| name).map_err(|e| failure(ui, e))
+        }
+    }
 }
 
 /// Runs one step of an operation in front of the user.

@@ -1,6 +1,7 @@
 //! All verbs select groups alike, and name those that they leave out.
 
 use crate::support::broker::Broker;
+use crate::support::session::Session;
 use crate::support::user::User;
 
 fn shop() -> (User, Broker) {
@@ -146,6 +147,9 @@ fn every_tool_takes_the_same_patterns() {
     for (line, field) in [
         ("topics describe 'ev-.*'", "topic"),
         ("topics list --regex 'ev-.*'", "topic"),
+        ("topics list 'ev.{1,2}'", "topic"),
+        ("consume 'ev-.*' -o json", "topic"),
+        ("consume ev-1 'ev-[2-9]' -o json", "topic"),
         ("configs set 'ev-.*' segment.ms=1d", "entity"),
         ("configs describe --include 'ev-.*'", "entity"),
         ("configs get 'ev-[0-9]' segment.ms", "entity"),
@@ -164,11 +168,17 @@ fn every_tool_takes_the_same_patterns() {
         ("groups describe audit '(app-2)'", "app-2 audit\n"),
         ("groups describe 'app-[1]'", "app-[1]\n"),
         ("groups reset '(app-.)' --to-latest", "app-1 app-2\n"),
+        ("lag 'aud.*' --allowed-lag 100", "audit\n"),
     ] {
         assert_eq!(selected(line, "group"), groups, "{line}");
     }
 
     user.fail("kt configs set 'ev-*' segment.ms=1d", "write 'ev-.*'");
+    let mut asking = Session::start(user.command("kt configs set 'ev-.*' segment.ms=3d"));
+    assert!(asking.wait_for("Continue?").contains("ev-2"));
+    asking.press("n\n");
+    assert_eq!(asking.finish(), Some(1));
+
     user.fail("kt groups delete 'app-*'", "write 'app-.*'");
     user.fail("kt groups reset 'nope.*' -t other --to-latest --execute", "no group");
     user.fail("kt delete-records 'nope.*' --before-offset 2", "nope.*");

@@ -18,6 +18,8 @@ use kt_ops::findings::Sampling;
 use kt_ops::lag::{self, Group, Report, Tracker, Visibility};
 use kt_ops::rows;
 
+use crate::front::expand_groups;
+
 pub(crate) static COMMAND: Command = Command {
     name: "lag",
     about: "Show consumer lag, and whether it is a problem\n\n\
@@ -56,7 +58,7 @@ impl Verb for Args {
 
 #[derive(Debug, clap::Args)]
 pub struct Args {
-    /// The groups. By default all.
+    /// Names, or regular expressions. By default all groups.
     #[arg(value_name = "GROUP", value_parser = kt_frame::args::names::parse)]
     groups: Vec<String>,
     /// The same as GROUP.
@@ -122,10 +124,12 @@ const WATCH_INTERVAL: Duration = Duration::from_secs(2);
 
 /// # Errors
 /// A group is in error, does not exist, or cannot be judged.
-pub async fn run(ui: &mut Ui, session: &Session, args: Args) -> CliResult {
+pub async fn run(ui: &mut Ui, session: &Session, mut args: Args) -> CliResult {
     let policy = args.policy.policy()?;
     let target = session.choose(ui)?.observing().open(ui, session, Access::Read)?;
     let admin = target.admin(ui).await?;
+    args.groups = expand_groups(ui, &admin, args.groups).await?;
+
     let defaults = lag::Options::default();
     let options = lag::Options {
         groups: (!args.groups.is_empty()).then(|| args.groups.iter().cloned().collect()),

@@ -7,6 +7,7 @@ use kt_frame::args::configs::entity::Entity;
 use kt_frame::args::tool::{Line, Purpose};
 use kt_frame::cluster::{Access, Session, Target, log_client_error};
 use kt_frame::{CliError, CliResult, Parsed, Tool, Ui, runs};
+use kt_ops::plan::Occasion;
 
 use super::alter::{self, AlterEntities};
 use super::describe::{self, DescribeEntities};
@@ -76,6 +77,7 @@ async fn execute(ui: &mut Ui, session: &Session, admin: &Admin, options: &Parsed
         changes: options::changes(options)?,
         lists: Vec::new(),
         passes_unknown_quotas: false,
+        occasion: Occasion::Named,
     };
     alter::run(ui, session, admin, request).await
 }
