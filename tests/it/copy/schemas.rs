@@ -198,12 +198,9 @@ fn long_values_that_look_like_a_schema_id_stay_as_they_are() {
     let shop = Shop::new();
     let (Shop { from, to, .. }, user) = (&shop, &shop.sides.from);
     shop.in_source("kt schema register amounts-value 1.avsc");
-    // The first is the long 25,330,178, and also a valid record of schema 1.
-    for bytes in ["AAAAAAGCggI=", "AAAAAAECAwQ="] {
-        user.succeed(&format!(
-            r#"echo '{{"value_base64":"{bytes}"}}' | kt produce t --input-format jsonl"#
-        ));
-    }
+    // This long is also a valid record of schema 1.
+    let doubtful = "echo 25330178 | kt produce t --value-format long";
+    user.succeed(doubtful);
 
     user.succeed(&format!(
         "kt backup create b t --from-registry {from} && kt copy --from ./b --to ./c"
@@ -219,14 +216,31 @@ fn long_values_that_look_like_a_schema_id_stay_as_they_are() {
         user.succeed(&format!("{command} --accept wrong-schema-id"));
     }
 
-    // Nothing is refused if the id keeps its meaning, or if the bytes are no record of its schema.
+    // Nothing is refused if the id keeps its meaning.
     user.succeed(&format!(
         "kt backup restore b --to there --rename same --to-registry {from}"
     ));
-    user.succeed(&format!("{} --rename invalid --partition 0 --offset 1", shop.copy));
 
     for topic in ["t", "b", "c", "same"] {
         let values = shop.sides.to.run(&format!("kt consume {topic} -f %s")).stdout;
-        assert_eq!(values, [0, 0, 0, 0, 1, 130, 130, 2, 0, 0, 0, 0, 1, 2, 3, 4]);
+        assert_eq!(values, [0, 0, 0, 0, 1, 130, 130, 2]);
+    }
+
+    // A long that is no record shows that the others are numbers, also to a run that resumes after it.
+    user.succeed("echo 16909060 | kt produce t --value-format long");
+    for _ in 0..2 {
+        user.succeed(&format!("kt backup create b t --from-registry {from}"));
+        user.succeed(&format!(
+            "kt backup restore b --to there --rename sums --to-registry {to}"
+        ));
+        user.succeed(&format!("{} --rename totals", shop.copy));
+        user.succeed(doubtful);
+    }
+    for topic in ["sums", "totals"] {
+        let values = shop
+            .sides
+            .to
+            .succeed(&format!("kt consume {topic} --value-format long"));
+        assert_eq!(values, "25330178\n16909060\n25330178\n");
     }
 }

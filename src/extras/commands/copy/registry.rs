@@ -6,7 +6,7 @@ use std::rc::Rc;
 use kt_client::admin::Admin;
 use kt_client::net::route;
 use kt_client::props::Properties;
-use kt_copy::registry::{Origin, Route, SchemaCopier, SchemasTopic};
+use kt_copy::registry::{Numbers, Origin, Route, SchemaCopier, SchemasTopic};
 use kt_copy::{Job, SchemaTranslator, Source, Topic};
 use kt_frame::records::registry::{self, URL};
 use kt_frame::ui::{edits, progress};
@@ -30,6 +30,8 @@ pub struct Registries {
     /// Whether they are read from the source's `_schemas` topic instead, if it has one.
     reads_topic: bool,
     schemas_topic: RefCell<Option<Rc<SchemasTopic>>>,
+    /// What the last check of the ids has found.
+    numbers: RefCell<Numbers>,
     /// Whether both sides are known to use one registry.
     is_shared: bool,
     /// Where they are registered, and the client whose journal notes that.
@@ -90,6 +92,7 @@ impl Registries {
         Ok(Self {
             reads_topic: !has_source_registry && !args.keep_schema_ids && (stores_schemas || registers_schemas),
             schemas_topic: RefCell::default(),
+            numbers: RefCell::default(),
             is_shared: is_shared && target.is_some(),
             from: if from.props().is_some() {
                 connect(&source)?
@@ -153,9 +156,8 @@ impl Registries {
             .map_err(copy_failed)?;
 
         if let Some((target, _)) = &self.to {
-            job.check_doubtful_ids(self.origin().as_ref(), target)
-                .await
-                .map_err(copy_failed)?;
+            let numbers = job.check_doubtful_ids(self.origin().as_ref(), target).await;
+            self.numbers.replace(numbers.map_err(copy_failed)?);
         }
         Ok(())
     }
@@ -181,6 +183,7 @@ impl Registries {
             gate: self.to.as_ref().and_then(|(_, admin)| admin.attachment::<Gate>()),
             is_dry_run: !args.changes_target(),
             keeps_unknown_ids: args.keep_unknown_ids,
+            numbers: self.numbers.take(),
             tell: progress::tell,
             announce: if args.verify {
                 |_| {}

@@ -9,9 +9,10 @@
 //! be a plain number. Then the source's registry must know the id, and the remaining bytes must decode with its schema.
 //! A serialized long, such as 00 00 00 00 07 00 00 02, can pass that test by chance, so eight bytes never prove an id.
 //! Such an id is *doubtful*. The bytes stay as they are, which is refused unless the id means the same in the target.
+//! Most longs fail the test, and one of those shows that the others among the same keys or values are numbers too.
 
 use std::cell::RefCell;
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
 use kt_formats::boxed;
@@ -31,6 +32,9 @@ use crate::error::Result;
 use crate::inventory::Topic;
 use crate::mirror::traces;
 use crate::planning::job::Job;
+use crate::planning::look_ahead::SAMPLE;
+use crate::planning::read_plan::ReadPlan;
+use crate::transfer::sink::OffsetRange;
 use crate::transfer::source::Source;
 
 /// Java's `LongSerializer` writes this many bytes, and most of its numbers begin with a zero byte.
@@ -58,6 +62,9 @@ pub(super) fn untranslated_header(topic: &str, side: Side) -> Harm {
     )
 }
 
+/// The keys or values that are serialized numbers, with the index of their topic.
+pub type Numbers = BTreeSet<(usize, Side)>;
+
 /// The registries between which schemas are copied, and the options for it.
 #[derive(Clone, Debug)]
 pub struct Route<'a> {
@@ -70,6 +77,8 @@ pub struct Route<'a> {
     pub is_dry_run: bool,
     /// Whether a record whose schema the source lacks is copied as it is. Otherwise, it is a harm.
     pub keeps_unknown_ids: bool,
+    /// What [`Job::check_doubtful_ids`] has found ahead of the copy.
+    pub numbers: Numbers,
     /// Receives warnings and notes.
     pub tell: fn(&str),
     /// Receives each registration.
@@ -114,6 +123,8 @@ struct SideState {
     unknown_ids: HashSet<u32>,
     /// The ids that were left as they are in eight bytes, which may be a number, with the source's schemas.
     doubtful_ids: HashMap<u32, Arc<Schema>>,
+    /// Whether eight bytes have started like a record with a schema id, but cannot be one.
+    has_numbers: bool,
     has_warned: bool,
 }
 
@@ -145,6 +156,15 @@ impl TopicSchemas {
 
     fn has_subject(&self) -> bool {
         self.sides.iter().any(|state| state.has_subject)
+    }
+
+    /// The doubtful ids with their schemas, except among keys or values that have turned out to be numbers.
+    fn doubts(&self) -> impl Iterator<Item = (Side, u32, &Arc<Schema>)> {
+        let sides = Side::BOTH.into_iter().zip(&self.sides);
+
+        sides
+            .filter(|(_, state)| !state.has_numbers)
+            .flat_map(|(side, state)| state.doubtful_ids.iter().map(move |(&id, schema)| (side, id, schema)))
     }
 
     /// Whether a doubtful id has the source's `schema` in the target's registry. `None` if it has no schema there.
@@ -215,6 +235,10 @@ impl<'a> SchemaCopier<'a> {
             route: route.clone(),
             registrar: RefCell::new(registrar),
         };
+
+        for &(topic, side) in &route.numbers {
+            copier.topics[topic].borrow_mut().sides[side as usize].has_numbers = true;
+        }
 
         // A dry run over all topics comes first, so that an incompatible schema is found before any is registered.
         if let Some(to) = route.to
@@ -324,6 +348,7 @@ impl<'a> SchemaCopier<'a> {
 
         // This fails for the id 0, which no registry assigns.
         let Some(framed) = Framed::read(bytes, None) else {
+            state.has_numbers |= bytes.len() == LONG_BYTES;
             return Ok(false);
         };
         let stored = topic.stored_doubtful.get(&id).cloned();
@@ -346,6 +371,7 @@ impl<'a> SchemaCopier<'a> {
                 .decode(&schema, Dialect::Exact)
                 .is_ok_and(|decoded| decoded.flaw.is_none());
             if !decodes {
+                state.has_numbers |= bytes.len() == LONG_BYTES;
                 return Ok(false);
             }
 
@@ -371,7 +397,9 @@ impl<'a> SchemaCopier<'a> {
 
     /// Leaves eight bytes as they are, although they are a valid record of the source's `schema`.
     fn keep_doubtful_id(&self, topic: &mut TopicSchemas, side: Side, id: u32, schema: Arc<Schema>) -> Result {
-        if topic.sides[side as usize].doubtful_ids.contains_key(&id) {
+        let state = &mut topic.sides[side as usize];
+        if state.has_numbers || state.doubtful_ids.contains_key(&id) {
+            state.doubtful_ids.insert(id, schema);
             return Ok(());
         }
 
@@ -396,6 +424,25 @@ impl<'a> SchemaCopier<'a> {
         Ok(())
     }
 
+    /// Passes the records of `ranges` through the translation, without writing them.
+    async fn read_ahead(&self, read_plan: &ReadPlan, ranges: &[OffsetRange]) -> Result {
+        if ranges.is_empty() {
+            return Ok(());
+        }
+
+        let mut result = Ok(None);
+        read_plan
+            .visit(ranges, |partition, record| {
+                for side in Side::BOTH {
+                    if result.is_ok() {
+                        result = self.translate(&mut self.topics[partition.topic].borrow_mut(), side, record);
+                    }
+                }
+            })
+            .await?;
+        result.map(drop)
+    }
+
     /// Warns at most once about the keys of a topic, and once about its values.
     fn warn_once(&self, topic: &mut TopicSchemas, side: Side, problem: &str) {
         let state = &mut topic.sides[side as usize];
@@ -412,17 +459,45 @@ impl<'a> SchemaCopier<'a> {
 }
 
 impl Job {
-    /// Refuses doubtful schema ids before anything is written. It reads the first records of each partition, and all
-    /// records of a topic in which a backup has found such ids. The copy itself checks the others.
+    /// Refuses doubtful schema ids before anything is written. The copy itself checks the records that this does not
+    /// read, for which it needs the result.
     ///
     /// # Errors
     /// Records could be misread with the `target` registry, or one of the sides does not respond.
     #[boxed(?Send)]
-    pub async fn check_doubtful_ids(&self, origin: Option<&Origin<'_>>, target: &Client) -> Result {
-        let read_plan = &self.read_plan;
-        if !read_plan.options.checks(HarmId::WRONG_SCHEMA_ID) {
-            return Ok(());
+    pub async fn check_doubtful_ids(&self, origin: Option<&Origin<'_>>, target: &Client) -> Result<Numbers> {
+        let options = &self.read_plan.options;
+        if !options.checks(HarmId::WRONG_SCHEMA_ID) {
+            return Ok(Numbers::new());
         }
+
+        let topics = self.collect_ids(origin).await?;
+        let schemas = topics.iter().flat_map(|topic| &topic.catalog.schemas);
+        let copied_ids: HashSet<_> = schemas.map(|schema| schema.id).collect();
+
+        let mut numbers = Numbers::new();
+        for (index, topic) in topics.iter().enumerate() {
+            for (side, id, schema) in topic.doubts() {
+                // An id that is free in the target may still go to the same schema, if this copy registers it.
+                let is_same = topic.is_same_in_target(target, side, id, schema)?;
+                if !is_same.unwrap_or(copied_ids.contains(&id)) {
+                    options.permit(topic.doubtful_id_harm(side, id))?;
+                }
+            }
+
+            for side in Side::BOTH {
+                if topic.sides[side as usize].has_numbers {
+                    numbers.insert((index, side));
+                }
+            }
+        }
+        Ok(numbers)
+    }
+
+    /// Finds the ids in the topics for which the source has no subject. It reads the first records of each partition,
+    /// and all records of a topic in which a backup has found doubtful ids.
+    async fn collect_ids(&self, origin: Option<&Origin<'_>>) -> Result<Vec<TopicSchemas>> {
+        let read_plan = &self.read_plan;
 
         // Without a target, this copier only collects the ids.
         let route = Route {
@@ -432,6 +507,7 @@ impl Job {
             consent: Consent::default(),
             is_dry_run: true,
             keeps_unknown_ids: true,
+            numbers: Numbers::new(),
             tell: |_| {},
             announce: |_| {},
         };
@@ -450,38 +526,18 @@ impl Job {
                 ranges.push(sample);
             }
         }
-        if ranges.is_empty() {
-            return Ok(());
+        copier.read_ahead(read_plan, &ranges).await?;
+
+        // A resumed copy may have too few new records to show that they are numbers.
+        ranges.retain(|range| copier.topics[range.partition.topic].borrow().doubts().next().is_some());
+        for OffsetRange { partition, offsets } in &mut ranges {
+            let log_start = partition.offsets(&read_plan.topics).start;
+            *offsets = log_start.max(offsets.start - SAMPLE)..offsets.start;
         }
+        ranges.retain(|range| !range.offsets.is_empty());
+        copier.read_ahead(read_plan, &ranges).await?;
 
-        let mut result = Ok(None);
-        read_plan
-            .visit(&ranges, |partition, record| {
-                for side in Side::BOTH {
-                    if result.is_ok() {
-                        result = copier.translate(&mut copier.topics[partition.topic].borrow_mut(), side, record);
-                    }
-                }
-            })
-            .await?;
-        result?;
-
-        let topics: Vec<_> = copier.topics.into_iter().map(RefCell::into_inner).collect();
-        let schemas = topics.iter().flat_map(|topic| &topic.catalog.schemas);
-        let copied_ids: HashSet<_> = schemas.map(|schema| schema.id).collect();
-
-        for topic in &topics {
-            for side in Side::BOTH {
-                for (&id, schema) in &topic.sides[side as usize].doubtful_ids {
-                    // An id that is free in the target may still go to the same schema, if this copy registers it.
-                    let is_same = topic.is_same_in_target(target, side, id, schema)?;
-                    if !is_same.unwrap_or(copied_ids.contains(&id)) {
-                        read_plan.options.permit(topic.doubtful_id_harm(side, id))?;
-                    }
-                }
-            }
-        }
-        Ok(())
+        Ok(copier.topics.into_iter().map(RefCell::into_inner).collect())
     }
 }
 

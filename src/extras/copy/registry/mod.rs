@@ -13,7 +13,7 @@ mod register;
 
 use kt_schemas::client::ClientError;
 
-pub use self::copier::{Route, SchemaCopier};
+pub use self::copier::{Numbers, Route, SchemaCopier};
 pub use self::origin::{Origin, SchemasTopic};
 pub(crate) use self::register::{Mode, Registrar};
 use crate::catalog::Side;
