@@ -244,3 +244,24 @@ fn long_values_that_look_like_a_schema_id_stay_as_they_are() {
         assert_eq!(values, "25330178\n16909060\n25330178\n");
     }
 }
+
+#[test]
+fn records_of_eight_bytes_are_refused_by_a_registry_that_is_not_named() {
+    let shop = Shop::new();
+    let user = &shop.sides.from;
+    shop.in_source(r#"echo '{"n":70000}' | kt produce t --avsc 1.avsc"#);
+    shop.in_source(r#"echo '{"n":70000}' | kt produce no-subject --schema-id 1"#);
+    shop.in_source(r#"echo '{"n":70000}|text' | kt produce keyed -K '|' --key-schema 1.avsc"#);
+    user.succeed("printf '25330178\\n7\\n' | kt produce sums --value-format long");
+    user.succeed("kt backup create b t no-subject keyed sums");
+
+    for from in ["", "--from ./b"] {
+        for topic in ["t", "no-subject", "keyed"] {
+            user.fail(
+                &format!("kt copy {topic} {from} --to there"),
+                "that registry with --to-registry",
+            );
+        }
+        user.succeed(&format!("kt copy sums {from} --to there"));
+    }
+}

@@ -494,6 +494,22 @@ impl Job {
         Ok(numbers)
     }
 
+    /// The doubtful ids, each with the index of its topic and the source's schema.
+    pub(super) async fn doubtful_ids(
+        &self,
+        origin: Option<&Origin<'_>>,
+    ) -> Result<Vec<(usize, Side, u32, Arc<Schema>)>> {
+        let mut found = Vec::new();
+        for (index, topic) in self.collect_ids(origin).await?.iter().enumerate() {
+            found.extend(
+                topic
+                    .doubts()
+                    .map(|(side, id, schema)| (index, side, id, schema.clone())),
+            );
+        }
+        Ok(found)
+    }
+
     /// Finds the ids in the topics for which the source has no subject. It reads the first records of each partition,
     /// and all records of a topic in which a backup has found doubtful ids.
     async fn collect_ids(&self, origin: Option<&Origin<'_>>) -> Result<Vec<TopicSchemas>> {

@@ -4,6 +4,7 @@
 //! that the user has not named. The check looks at the first records of each partition.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
 
 use kt_formats::boxed;
 use kt_formats::record::Record;
@@ -11,7 +12,8 @@ use kt_ops::harm::{Harm, HarmId};
 use kt_ops::records::decode::plausible_schema_id;
 
 use super::copier::{LONG_BYTES, has_id_in_header, untranslated_header};
-use super::origin::SchemasTopic;
+use super::origin::{Origin, SchemasTopic};
+use super::subject_of;
 use crate::SCHEMAS_TOPIC;
 use crate::catalog::Side;
 use crate::error::Result;
@@ -80,7 +82,7 @@ impl Job {
             return Ok(());
         }
         let (cluster, _) = target.history.target();
-        check_unnamed_registry(read_plan, cluster).await
+        check_unnamed_registry(self, cluster).await
     }
 }
 
@@ -123,11 +125,12 @@ async fn check_translatable(read_plan: &ReadPlan, has_origin: bool) -> Result {
 }
 
 /// Compares the ids with those in the `_schemas` topic of the target cluster, if it has one.
-async fn check_unnamed_registry(read_plan: &ReadPlan, target: &Source) -> Result {
+async fn check_unnamed_registry(job: &Job, target: &Source) -> Result {
+    let read_plan = &job.read_plan;
     let Some(in_target) = SchemasTopic::read(target).await? else {
         return Ok(());
     };
-    let in_source = SchemasTopic::read(&read_plan.source).await?.unwrap_or_default();
+    let in_source = SchemasTopic::read(&read_plan.source).await?;
 
     for ((index, side), sample) in sample(read_plan).await? {
         let topic = &read_plan.topics[index];
@@ -136,23 +139,42 @@ async fn check_unnamed_registry(read_plan: &ReadPlan, target: &Source) -> Result
             let stored = topic.schemas.iter().flatten().find(|schema| schema.id == id);
             let source_text = match stored {
                 Some(schema) => Some(&schema.text),
-                None => in_source.text(id).map(|schema| &schema.text),
+                None => in_source
+                    .as_ref()
+                    .and_then(|schemas| schemas.text(id))
+                    .map(|schema| &schema.text),
             };
             let target_text = in_target.text(id).map(|schema| &schema.text);
 
-            let is_id = sample.has_schema_ids() || (stored.is_some() && side == Side::Value);
-            if is_id && (source_text.is_none() || source_text != target_text) {
-                return read_plan.options.permit(Harm::new(
-                    HarmId::WRONG_SCHEMA_ID,
-                    format!(
-                        "the {side}s of topic {} carry schema id {id}, and the target has a registry in which that \
-                         may not be their schema",
-                        topic.name
-                    ),
-                    "name that registry with --to-registry, so that the ids are translated",
-                ));
+            // Keys are often numbers, so only the schema of a key subject counts for them.
+            let is_stored = stored.is_some_and(|schema| side == Side::Value || schema.subject.ends_with("-key"));
+            if (sample.has_schema_ids() || is_stored) && (source_text.is_none() || source_text != target_text) {
+                return read_plan.options.permit(unnamed_registry(&topic.name, side, id));
             }
         }
     }
+
+    // Eight bytes need their schema to tell a record from a number.
+    let origin = in_source.map(|schemas| Origin::Topic(Rc::new(schemas)));
+    let target = Origin::Topic(Rc::new(in_target));
+    for (index, side, id, schema) in job.doubtful_ids(origin.as_ref()).await? {
+        let name = &read_plan.topics[index].name;
+        let in_target = target.schema(id, &subject_of(name, side))?;
+
+        if in_target.is_none_or(|in_target| in_target.normalized() != schema.normalized()) {
+            return read_plan.options.permit(unnamed_registry(name, side, id));
+        }
+    }
     Ok(())
+}
+
+fn unnamed_registry(topic: &str, side: Side, id: u32) -> Harm {
+    Harm::new(
+        HarmId::WRONG_SCHEMA_ID,
+        format!(
+            "the {side}s of topic {topic} carry schema id {id}, and the target has a registry in which that may not be \
+             their schema"
+        ),
+        "name that registry with --to-registry, so that the ids are translated",
+    )
 }
