@@ -197,3 +197,20 @@ fn a_mirror_opens_no_topic() {
     mirror.wait_for("a->b: mirroring");
     assert_eq!(acls(&sides.to), "TOPIC a.t User:kt-placeholder\n");
 }
+
+#[test]
+fn a_mirrored_allow_keeps_the_prefixed_deny_that_limits_it() {
+    let sides = Sides::new("--topic t", "");
+    sides.from.succeed(
+        "kt acls add --topic t --allow-principal 'User:*' --operation Read && \
+         kt acls add --topic t --resource-pattern-type prefixed --deny-principal User:bob && \
+         kt acls add --topic t --resource-pattern-type prefixed --deny-principal User:reader --operation Write && \
+         kt acls add --topic u --resource-pattern-type prefixed --deny-principal User:other",
+    );
+    sides.configure("");
+
+    let mut mirror = sides.from.start("kt mirror mm2.properties");
+    mirror.wait_for("a->b: mirroring");
+
+    assert_eq!(acls(&sides.to), "TOPIC a.t User:*\nTOPIC a.t User:bob\n");
+}

@@ -13,7 +13,7 @@ use super::configs::broker_configs;
 use crate::error::Result;
 use crate::inventory::{Access, Topic, TopicDetails};
 
-pub(super) const EVERYBODY: &str = "User:*";
+pub(crate) const EVERYBODY: &str = "User:*";
 pub(super) const ALLOW_EVERYONE: &str = "allow.everyone.if.no.acl.found";
 /// No ACL is expected to name this resource.
 const UNLIKELY_NAME: &str = "-.asked.by.kt.-";

@@ -3,11 +3,12 @@
 
 use std::collections::BTreeSet;
 
-use kt_client::admin::AclBinding;
+use kt_client::admin::{AclBinding, AclOperation, AclPermission, AclResourceType, PatternType};
+use kt_ops::acls::changes::covers;
 use kt_ops::harm::{Harm, HarmId};
 
 use super::survey::{TopicPair, TopicSurvey};
-use crate::cluster::acls::{self, Acls, brokers_checksum};
+use crate::cluster::acls::{self, Acls, EVERYBODY, brokers_checksum};
 use crate::cluster::exposure::{Exposure, NewCopy, Placeholders, Protection, TargetRules};
 use crate::error::Result;
 use crate::hazards::exclusions;
@@ -70,7 +71,7 @@ impl TopicSurvey<'_> {
         let mut synced = Vec::new();
         if flow.copies_acls && rules.may_add_acls {
             let in_source = in_source.into_known().unwrap_or_default();
-            synced.extend(in_source.into_iter().filter_map(|acl| self.acl_for_copy(acl)));
+            synced = self.acls_for_copies(&in_source);
         }
 
         let mut protections = Protections::default();
@@ -112,6 +113,42 @@ impl TopicSurvey<'_> {
         Ok(protections)
     }
 
+    /// Translates the source's ACLs into those of the copies, with the Deny entries first.
+    ///
+    /// MirrorMaker 2 syncs only literal ACLs. An Allow then arrives without the prefixed or wildcard Deny that limits it
+    /// in the source, so the copy also gets that Deny.
+    pub fn acls_for_copies(&self, in_source: &BTreeSet<AclBinding>) -> Vec<AclBinding> {
+        let adds_denies = self.flow.consent.checks(HarmId::OPEN_TOPIC);
+        let broad_denies: Vec<_> = in_source
+            .iter()
+            .filter(|acl| adds_denies && is_broad_deny(acl))
+            .collect();
+
+        let mut acls = BTreeSet::new();
+        for acl in in_source {
+            let Some(synced) = self.acl_for_copy(acl.clone()) else {
+                continue;
+            };
+
+            for deny in &broad_denies {
+                if synced.pattern.name == "*" {
+                    // A flow that keeps the topics' names also syncs the wildcard, which every prefix limits.
+                    acls.extend(limits_of(&synced, deny).map(|limit| AclBinding {
+                        pattern: deny.pattern.clone(),
+                        ..limit
+                    }));
+                } else if covers(&deny.pattern, AclResourceType::Topic, &acl.pattern.name) {
+                    acls.extend(limits_of(&synced, deny));
+                }
+            }
+            acls.insert(synced);
+        }
+
+        let mut acls = Vec::from_iter(acls);
+        acls.sort_by_key(|acl| acl.entry.permission != AclPermission::Deny);
+        acls
+    }
+
     /// Whether the topic is copied despite the harm.
     fn permits(&mut self, harm: Harm, topic: &str, is_first_start: bool) -> Result<bool> {
         let Err(refusal) = self.flow.consent.permit(harm) else {
@@ -125,4 +162,29 @@ impl TopicSurvey<'_> {
         self.problems.push(format!("topic {topic} is {reason}"));
         Ok(false)
     }
+}
+
+fn is_broad_deny(acl: &AclBinding) -> bool {
+    let is_broad = acl.pattern.pattern_type == PatternType::Prefixed || acl.pattern.name == "*";
+
+    is_broad && acl.pattern.resource_type == AclResourceType::Topic && acl.entry.permission == AclPermission::Deny
+}
+
+/// The parts of `deny` that take back what `allow` grants, for the resource of `allow`. The rest is skipped, because a
+/// Deny for Write could lock the mirror out of the copy.
+fn limits_of(allow: &AclBinding, deny: &AclBinding) -> impl Iterator<Item = AclBinding> {
+    let principals = [allow.entry.principal.as_str(), deny.entry.principal.as_str()];
+    let has_common_user = principals[0] == principals[1] || principals.contains(&EVERYBODY);
+    let applies = has_common_user && allow.entry.permission == AclPermission::Allow;
+
+    // Most operations imply Describe.
+    let granted = [allow.entry.operation, AclOperation::Describe].into_iter();
+    granted
+        .filter(move |&operation| applies && [operation, AclOperation::All].contains(&deny.entry.operation))
+        .map(|operation| {
+            let mut limit = deny.clone();
+            limit.pattern = allow.pattern.clone();
+            limit.entry.operation = operation;
+            limit
+        })
 }

@@ -621,7 +621,7 @@ impl<'a> TopicSurvey<'a> {
 
     async fn add_acls(&self) -> Result {
         let in_source = cluster_survey::acls(self.source).await?;
-        let mut missing: Vec<_> = in_source.into_iter().filter_map(|acl| self.acl_for_copy(acl)).collect();
+        let mut missing = self.acls_for_copies(&in_source);
         if !missing.is_empty() {
             let in_target = cluster_survey::acls(self.target).await?;
             missing.retain(|acl| !in_target.contains(acl));
