@@ -188,6 +188,7 @@ fn command_that_names(edits: &[Edit], topics: &[&str], cleanup: &Cleanup) -> Com
 }
 
 const POLICY: &str = "cleanup.policy";
+const COMPACTION_LAG: &str = "min.compaction.lag.ms";
 
 /// The config by which brokers would remove records.
 #[derive(PartialEq, Eq)]
@@ -210,9 +211,11 @@ impl Cleanup {
                 bytes.to_string(),
                 format!("a limit of {bytes} bytes per partition"),
             ),
-            // Otherwise the topic is compacted already, and only loses sooner what it would lose anyway.
             Cause::Compaction if new_value(edits, &loss.topic, POLICY).is_some() => {
                 (POLICY, "compact".to_owned(), "compaction".to_owned())
+            }
+            Cause::Compaction if new_value(edits, &loss.topic, COMPACTION_LAG) == Some(&State::Absent) => {
+                (COMPACTION_LAG, "0".to_owned(), "an earlier compaction".to_owned())
             }
             _ => return None,
         };

@@ -265,3 +265,21 @@ fn apply_counts_no_offsets_that_compaction_has_emptied_and_keeps_an_omitted_poli
     let output = user.succeed("kt apply c.yaml --dry-run 2>&1");
     assert!(!output.contains("loses"), "{output}");
 }
+
+#[test]
+fn apply_keeps_the_history_that_an_omitted_compaction_lag_protects() {
+    let (user, _broker) = User::with_broker("");
+    user.succeed(
+        "kt topics create c --config cleanup.policy=compact --config min.compaction.lag.ms=365d && \
+         printf 'a:1\\na:2\\n' | kt produce c -K :",
+    );
+    let file = "apiVersion: kafka.strimzi.io/v1\nkind: KafkaTopic\nmetadata:\n  name: c\nspec:\n  partitions: 1\n  \
+                config:\n    cleanup.policy: compact\n";
+
+    user.write("c.yaml", file);
+    user.fail("kt apply c.yaml", "write min.compaction.lag.ms: 0");
+    user.fail("kt configs unset c min.compaction.lag.ms", "--accept unnamed-retention");
+
+    user.write("c.yaml", format!("{file}    min.compaction.lag.ms: 0\n"));
+    user.succeed("kt apply c.yaml");
+}
