@@ -105,7 +105,7 @@ impl Condition {
             Field::Header(name) => return self.test.on_headers(record, name),
         };
         let Some(bytes) = bytes_of(record, part) else {
-            return self.test.on_nullable(None);
+            return self.test.on_null();
         };
 
         let outcome_if_json = match (&self.test, &self.field) {
@@ -122,6 +122,20 @@ impl Condition {
             // Empty data cannot hide the field in another format, so the result is certain.
             None if bytes.is_empty() => Truth::No,
             None => not_json_reason(record, part, bytes).unknown_guessing_no(),
+        }
+    }
+}
+
+impl Test {
+    /// A tombstone has no fields of any type, so a jq condition that cannot work with `null` does not select it.
+    fn on_null(&self) -> Outcome {
+        let Self::Jq(condition) = self else {
+            return self.on_nullable(None);
+        };
+
+        match condition.parse_input(b"null").map(|null| evaluate_jq(condition, null)) {
+            Ok(Truth::Yes) => Truth::Yes,
+            Ok(Truth::No | Truth::Unknown(_)) | Err(_) => Truth::No,
         }
     }
 }

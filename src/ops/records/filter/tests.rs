@@ -332,3 +332,17 @@ fn a_path_that_runs_into_a_list_or_a_string_is_unknown() {
         assert_eq!(evaluate(filter, value), expected, "{filter} on {value}");
     }
 }
+
+#[test]
+fn a_tombstone_is_null_for_a_jq_condition() {
+    let tombstone = Received::default();
+
+    for (text, matches) in [
+        (".a != 1", true),
+        (". == null", true),
+        (".a == 1", false),
+        (r#".a | test("x")"#, false),
+    ] {
+        assert_eq!(Filter::parse(text).unwrap().test(&tombstone), Ok(matches), "{text}");
+    }
+}
