@@ -160,6 +160,10 @@ fn after_value_reader(code: &str) -> Option<&str> {
     if is_reader(code) {
         return Some(".");
     }
+    // The rest would count its lines anew.
+    if code.contains("$__loc__") {
+        return None;
+    }
 
     let mut splits = code.match_indices('|').take(3).map(|(at, _)| code.split_at(at));
     splits.find(|(start, _)| is_reader(start)).map(|(_, rest)| &rest[1..])
