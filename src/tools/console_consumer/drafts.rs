@@ -11,11 +11,13 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use kt_ops::records::{OwnedRecord, Record};
-use rayon::prelude::{ParallelIterator, ParallelSlice};
+use parking_lot::Mutex;
 use rayon::{ThreadPool, ThreadPoolBuilder};
 
-/// What a thread drafts at a time. Fewer records are not worth waking it.
-pub(super) const RECORDS_PER_TASK: usize = 128;
+/// Fewer records are not worth waking a thread.
+pub(super) const MIN_RECORDS: usize = 128;
+/// With small tasks, the threads finish at about the same time.
+const RECORDS_PER_TASK: usize = 32;
 /// The text of all tasks together.
 const TEXT_BYTES: usize = 16 << 20;
 /// Output and Ctrl-C wait for the drafts.
@@ -28,9 +30,12 @@ const STACK_BYTES: usize = 8 << 20;
 pub(super) static THREADS: LazyLock<usize> =
     LazyLock::new(|| thread::available_parallelism().map_or(1, usize::from).min(8));
 
-/// The threads stay, because each compiles the expressions for itself. `None` if they cannot be started.
+/// The threads beside the one that prints. They stay, because each compiles the expressions for itself. `None` if they
+/// cannot be started.
 static POOL: LazyLock<Option<ThreadPool>> = LazyLock::new(|| {
-    let builder = ThreadPoolBuilder::new().num_threads(*THREADS).stack_size(STACK_BYTES);
+    let builder = ThreadPoolBuilder::new()
+        .num_threads((*THREADS - 1).max(1))
+        .stack_size(STACK_BYTES);
 
     builder.build().ok()
 });
@@ -70,7 +75,7 @@ pub(super) enum Draft<T> {
 }
 
 /// The drafts of one task.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 struct Part {
     text: Text,
     drafts: VecDeque<Draft<Range<usize>>>,
@@ -81,19 +86,34 @@ pub(super) struct Drafts(VecDeque<Part>);
 
 impl Drafts {
     pub fn of(records: &[OwnedRecord], drafter: impl Drafter) -> Self {
-        if records.len() <= RECORDS_PER_TASK {
+        if records.len() <= MIN_RECORDS {
             return Self::default();
         }
         let Some(pool) = &*POOL else {
             return Self::default();
         };
 
-        let limit = TEXT_BYTES / records.len().div_ceil(RECORDS_PER_TASK);
+        let tasks = records.chunks(RECORDS_PER_TASK);
+        let limit = TEXT_BYTES / tasks.len();
         let deadline = Instant::now() + TIME_LIMIT;
 
-        let tasks = records.par_chunks(RECORDS_PER_TASK);
-        let parts = tasks.map_with(drafter, |drafter, records| Part::of(records, limit, deadline, drafter));
-        Self(pool.install(|| parts.collect()))
+        let mut parts: VecDeque<_> = tasks.clone().map(|_| Part::default()).collect();
+        let queue = Mutex::new(tasks.zip(&mut parts));
+        let next_task = || queue.lock().next();
+        let work = |mut drafter| {
+            while let Some((records, part)) = next_task() {
+                *part = Part::of(records, limit, deadline, &mut drafter);
+            }
+        };
+
+        // This thread takes part, because it is awake, and has the records in its cache.
+        pool.in_place_scope(|scope| {
+            for drafter in std::iter::repeat_n(drafter.clone(), *THREADS - 1) {
+                scope.spawn(|_| work(drafter));
+            }
+            work(drafter);
+        });
+        Self(parts)
     }
 
     /// The draft of the next record.

@@ -213,7 +213,7 @@ impl Printer {
     pub fn drafts_beyond_limit(&self) -> bool {
         let Selection { decoders, filters } = &self.selection;
 
-        self.without_result >= drafts::RECORDS_PER_TASK && decoders.is_empty() && filters.is_empty()
+        self.without_result >= drafts::MIN_RECORDS && decoders.is_empty() && filters.is_empty()
     }
 
     /// Formats the records that [`Self::print`] gets next.

@@ -846,7 +846,7 @@ impl Sink for Session<'_> {
     }
 
     fn looks_ahead(&self) -> bool {
-        let has_many_left = self.records_left() >= super::drafts::RECORDS_PER_TASK as u64;
+        let has_many_left = self.records_left() >= super::drafts::MIN_RECORDS as u64;
 
         (has_many_left || self.printer.drafts_beyond_limit()) && self.printer.wants_drafts(self.ui)
     }
