@@ -15,10 +15,7 @@ pub mod cli;
 
 #[cfg(feature = "cli")]
 use kt_features as _;
-// Only the binary uses it.
 pub use kt_formats::{TopicPartition, internal_topic, log, record, wire};
 #[cfg(feature = "schemas")]
 pub use kt_schemas as schemas;
-#[cfg(feature = "binary")]
-use mimalloc as _;
 pub use {kt_broker as broker, kt_client as client};
