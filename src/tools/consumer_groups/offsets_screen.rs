@@ -185,16 +185,28 @@ mod tests {
     fn a_member_has_the_shortest_name_that_tells_it_from_the_others() {
         const UUID: &str = "5f2f7d0a-4c1e-4b7a-9d0e-0123456789ab";
 
-        for (id, client, is_only_one, expected) in [
-            (format!("web-{UUID}"), "web", true, "web"),
-            (format!("web-{UUID}"), "web", false, "web-5f2f7d0a"),
-            (format!("pod-0-{UUID}"), "web", true, "pod-0"),
-            (format!("consumer-billing-1-{UUID}"), "", false, "5f2f7d0a"),
-            ("LxbvunYARruDppFhNWuHwg".to_owned(), "web", false, "web-LxbvunYA"),
-            (UUID.to_owned(), "", true, "5f2f7d0a"),
+        for (id, client, shared_name, expected) in [
+            (format!("web-{UUID}"), "web", "", "web"),
+            (format!("web-{UUID}"), "web", "web", "web-5f2f7d0a"),
+            (format!("pod-0-{UUID}"), "web", "web", "pod-0"),
+            (
+                format!("consumer-billing-1-{UUID}"),
+                "",
+                "consumer-billing-1",
+                "5f2f7d0a",
+            ),
+            ("LxbvunYARruDppFhNWuHwg".to_owned(), "web", "web", "web-LxbvunYA"),
+            (UUID.to_owned(), "", "", "5f2f7d0a"),
         ] {
             let member = Member::of(&json!({"consumer_id": id, "client_id": client})).unwrap();
-            assert_eq!(member.short_name(is_only_one), expected);
+
+            let mut ids_by_name = IdsByName::new();
+            for name in [&member.client_id, &member.prefix] {
+                let ids = ids_by_name.entry((String::new(), name.clone())).or_default();
+                ids.insert(member.random_id.clone());
+                ids.extend((name == shared_name).then(|| "another".to_owned()));
+            }
+            assert_eq!(member.short_name(&ids_by_name), expected);
         }
     }
 }

@@ -77,10 +77,10 @@ impl Rows {
     /// Whether lines that come next begin and end between two rows.
     fn are_whole_rows(&self, lines: &[u8]) -> bool {
         let mut quotes = self.quotes;
+        if lines.is_empty() || !matches!(quotes, Quotes::BeforeCell) {
+            return false;
+        }
 
-        !lines.is_empty()
-            && matches!(quotes, Quotes::BeforeCell)
-            && quotes.check(lines, self.separator).is_ok()
-            && matches!(quotes, Quotes::BeforeCell)
+        quotes.check(lines, self.separator).is_ok() && matches!(quotes, Quotes::BeforeCell)
     }
 }
