@@ -95,11 +95,9 @@ fn scripts_get_the_figures_of_the_screen() {
                 let is_figure = word.parse::<i64>().is_ok();
                 let is_heading =
                     word.len() > 2 && word.chars().all(|letter| letter.is_ascii_uppercase() || letter == '-');
+                let is_required = is_figure || (is_heading && format == "table");
 
-                assert!(
-                    !is_figure && !(is_heading && format == "table"),
-                    "{line} -o {format}: {word}"
-                );
+                assert!(!is_required, "{line} -o {format}: {word}");
             }
         }
     }
