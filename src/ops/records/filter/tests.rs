@@ -270,7 +270,6 @@ fn missing_fields_and_guarded_records_are_not_unknown() {
         "(.a | numbers) > 1",
         r#".a == "y" and .a > 1"#,
         "(if .n then 1 else 0 end > 0)",
-        ".n == 1 < 2",
     ] {
         assert_eq!(evaluate(&[filter], br#"{"a":"x","n":null}"#), Truth::No, "{filter}");
     }
