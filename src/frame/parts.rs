@@ -137,8 +137,7 @@ pub fn without_extras(missing: &str) -> CliError {
 /// The error of `kt sql` in a build without the feature `sql`.
 pub fn without_sql() -> CliError {
     CliError::failed(
-        "this kt was built without SQL, which is large. To install it with SQL, run this in kt's source directory, with \
-         Rust 1.95:\n  \
+        "this kt was built without SQL, which is large. To install it with SQL, run this in kt's source directory:\n  \
          cargo install --locked --path . --features sql",
     )
 }

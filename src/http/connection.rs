@@ -1,6 +1,5 @@
 //! One connection: its handshake, and the checks of each request before the router gets it.
 
-use std::convert::Infallible;
 use std::io;
 use std::net::SocketAddr;
 use std::pin::pin;
@@ -111,7 +110,7 @@ impl Rules {
         router: &TowerToHyperService<Router>,
         peer: SocketAddr,
         mut request: Request<Incoming>,
-    ) -> Result<Response, Infallible> {
+    ) -> Result<Response, !> {
         request.extensions_mut().insert(Peer(peer));
         let (method, uri) = (request.method().clone(), request.uri().clone());
         let response = match self.check(request.headers()) {

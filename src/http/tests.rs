@@ -13,7 +13,7 @@ use tokio::sync::{Barrier, oneshot};
 use tokio::task::JoinHandle;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::pki_types::PrivateKeyDer;
-use tokio_rustls::rustls::{ClientConfig, RootCertStore, crypto};
+use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 
 use super::*;
 
@@ -220,7 +220,7 @@ async fn a_silent_handshake_holds_up_no_other() {
 
     let mut roots = RootCertStore::empty();
     roots.add(made.cert.der().clone()).unwrap();
-    let client = ClientConfig::builder_with_provider(Arc::new(crypto::ring::default_provider()));
+    let client = ClientConfig::builder_with_provider(Arc::new(kt_formats::wire::tls::ring_provider()));
     let client = client
         .with_safe_default_protocol_versions()
         .unwrap()

@@ -60,7 +60,7 @@ pub fn trim(s: &str) -> &str {
 /// # Errors
 /// The message of Java's `IllegalArgumentException`.
 pub fn base64_decode(s: &str) -> Result<Vec<u8>, String> {
-    decode(s, [b'+', b'/'])
+    decode(s, *b"+/")
 }
 
 /// `Base64.getUrlDecoder().decode`.
@@ -68,7 +68,7 @@ pub fn base64_decode(s: &str) -> Result<Vec<u8>, String> {
 /// # Errors
 /// The message of Java's `IllegalArgumentException`.
 pub fn base64_url_decode(s: &str) -> Result<Vec<u8>, String> {
-    decode(s, [b'-', b'_'])
+    decode(s, *b"-_")
 }
 
 /// Decodes base64. `last` are the characters for 62 and 63.

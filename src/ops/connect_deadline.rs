@@ -14,7 +14,6 @@
 //! after 2 s, and advice after 10 s.
 
 use std::collections::{HashMap, HashSet};
-use std::convert::Infallible;
 use std::time::Duration;
 
 use kt_client::config::Address;
@@ -325,7 +324,7 @@ async fn is_cluster_up(observer: &Observer, servers: &Servers) -> bool {
 }
 
 /// Reports once what each slow request is waiting for. If the whole cluster is down, signals `outage` instead.
-async fn report_waits(observer: &Observer, servers: &Servers, outage: &Outage, notify: Tell<'_>) -> Infallible {
+async fn report_waits(observer: &Observer, servers: &Servers, outage: &Outage, notify: Tell<'_>) -> ! {
     // For each broker, partition or coordinator that has been reported, this is when a request last waited for it.
     let mut last_awaited: HashMap<String, Instant> = HashMap::new();
     loop {

@@ -3,7 +3,6 @@
 //! Clients retry silently. [`crate::connect_deadline::Watch`] prints their waits for a command, and may give up. A service
 //! instead needs to know the current one, and when it is over.
 
-use std::convert::Infallible;
 use std::time::Duration;
 
 use kt_client::ConnectConfig;
@@ -51,10 +50,10 @@ impl StallWatch {
     }
 
     /// Calls `report` with the cause when a stall begins or changes, and with `None` when it is over.
-    pub async fn run(mut self, report: impl Fn(Option<String>)) -> Infallible {
+    pub async fn run(mut self, report: impl Fn(Option<String>)) -> ! {
         // The clients report invalid properties themselves.
         let Ok(servers) = Servers::from_connect(&ConnectConfig::of_client(&self.props)) else {
-            return std::future::pending().await;
+            std::future::pending::<!>().await;
         };
 
         let observer = self.observer.clone();
@@ -65,7 +64,7 @@ impl StallWatch {
         .1
     }
 
-    async fn follow_waits(&mut self, servers: &Servers, report: impl Fn(Option<String>)) -> Infallible {
+    async fn follow_waits(&mut self, servers: &Servers, report: impl Fn(Option<String>)) -> ! {
         let mut reported = None;
         if self.probes_first {
             reported = self.probe(servers).await;

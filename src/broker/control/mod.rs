@@ -23,7 +23,6 @@ mod tests;
 mod wait;
 pub(crate) mod words;
 
-use std::convert::Infallible;
 use std::io;
 use std::sync::Arc;
 
@@ -60,8 +59,8 @@ pub enum ControlError {
     TimedOut(String),
 }
 
-impl From<Infallible> for ControlError {
-    fn from(never: Infallible) -> Self {
+impl From<!> for ControlError {
+    fn from(never: !) -> Self {
         match never {}
     }
 }

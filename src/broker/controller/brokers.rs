@@ -75,8 +75,8 @@ impl Controller {
                 // A broker that did not stop cleanly may have lost records that it had acknowledged.
                 let was_clean = known.is_some_and(|known| known.epoch == previous_epoch);
                 let cause = Cause {
-                    removed: Some(id).filter(|_| was_clean),
-                    unclean: Some(id).filter(|_| !was_clean),
+                    removed: was_clean.then_some(id),
+                    unclean: (!was_clean).then_some(id),
                     ..Cause::default()
                 };
                 let mut records = match known {

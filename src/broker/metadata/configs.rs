@@ -262,7 +262,7 @@ fn check_values(
                 return fail(ErrorCode::INVALID_REQUEST, e.0);
             }
 
-            config_rules::validate_broker(Some(config).filter(|_| resource.is_asked), &changed, per_broker)?;
+            config_rules::validate_broker(resource.is_asked.then_some(config), &changed, per_broker)?;
             if image.has_elr() && change.touched.contains(&"min.insync.replicas") {
                 if per_broker {
                     let text = "Broker-level min.insync.replicas cannot be altered while ELR is enabled.";

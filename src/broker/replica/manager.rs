@@ -108,7 +108,8 @@ struct NewReplica<'a> {
     min_isr: usize,
 }
 
-pub(super) type Partitions = RwLock<HashMap<TopicPartition, Arc<Partition>>>;
+/// A reader never waits behind a waiting writer, because it may hold a partition's lock that another reader needs.
+pub(super) type Partitions = parking_lot::RecursiveRwLock<HashMap<TopicPartition, Arc<Partition>>>;
 
 /// The partitions on this broker.
 #[derive(Debug)]

@@ -13,7 +13,7 @@ const SPARE_FILES: usize = 32;
 
 /// Closes the files of all partitions whose logs nobody uses right now. They reopen on demand.
 pub(super) fn close_files(partitions: &Partitions) {
-    for partition in partitions.read_recursive().values() {
+    for partition in partitions.read().values() {
         partition.try_close_files();
     }
 }

@@ -46,7 +46,7 @@ macro_rules! named_enum {
 
         /// Ignores case. Never fails: other names become `Unknown`.
         impl FromStr for $name {
-            type Err = std::convert::Infallible;
+            type Err = !;
             fn from_str(s: &str) -> Result<Self, Self::Err> {
                 $(if s.eq_ignore_ascii_case(stringify!($variant)) { return Ok(Self::$variant); })*
                 Ok(Self::Unknown)
@@ -72,7 +72,7 @@ named_enum! {
 }
 
 /// Parses a [`GroupType`] or [`GroupState`], which cannot fail.
-pub(super) fn parse<T: FromStr<Err = std::convert::Infallible>>(s: &str) -> T {
+pub(super) fn parse<T: FromStr<Err = !>>(s: &str) -> T {
     let Ok(value) = s.parse();
     value
 }

@@ -418,7 +418,7 @@ fn is_valid_name(host: &str) -> bool {
 /// Whether a port responds to a TLS handshake. The probe trusts no certificate, so a rejected certificate or a TLS
 /// alert counts as a response.
 async fn speaks_tls(route: &Route, address: &Address) -> bool {
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = Arc::new(kt_formats::wire::tls::ring_provider());
     let versions = rustls::ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions();
     let (Ok(builder), Ok(tcp)) = (versions, connect(route, address).await) else {
         return false;

@@ -148,18 +148,12 @@ fn token_from_provider(
     let found = std::thread::scope(|scope| scope.spawn(provide).join()).expect("reqsign does not panic");
     let found = found.map_err(|e| e.to_string())?;
 
-    let Some(Credential {
-        token: Some(token),
-        signer_email,
-        ..
-    }) = found
-    else {
-        return Err("these credentials yield no token".to_owned());
-    };
+    let credential = found.unwrap_or_default();
+    let token = credential.token().ok_or("these credentials yield no token")?;
     Ok(Token {
-        value: token.access_token,
-        principal: signer_email.unwrap_or_default(),
-        expires_ms: token.expires_at.ok_or("the token has no expiry time")?.as_second() * 1000,
+        value: token.access_token().to_owned(),
+        principal: credential.signer_email().unwrap_or_default().to_owned(),
+        expires_ms: token.expires_at().ok_or("the token has no expiry time")?.as_second() * 1000,
     })
 }
 

@@ -274,8 +274,8 @@ fn leading_zeros(bytes: &[u8]) -> usize {
     const BLOCK: [u8; 256] = [0; 256];
 
     // Comparing whole blocks is much faster on the gigabyte of a preallocated segment.
-    let blocks = bytes.chunks_exact(BLOCK.len()).take_while(|block| **block == BLOCK);
-    let skipped = blocks.count() * BLOCK.len();
+    let (blocks, _) = bytes.as_chunks();
+    let skipped = blocks.iter().take_while(|block| **block == BLOCK).count() * BLOCK.len();
 
     skipped + bytes[skipped..].iter().take_while(|byte| **byte == 0).count()
 }

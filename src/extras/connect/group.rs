@@ -91,7 +91,7 @@ impl Group {
     }
 
     fn settle(&mut self, node: i32, code: i16) -> Result {
-        self.coordinator = Some(node).filter(|_| !ErrorCode::from(code).is_retriable());
+        self.coordinator = (!ErrorCode::from(code).is_retriable()).then_some(node);
         if ErrorCode::from(code) == ErrorCode::UNKNOWN_MEMBER_ID {
             self.member = StrBytes::default();
         }

@@ -1,7 +1,6 @@
 //! The clients that make no progress. The log, `/health` and the status of a task report them.
 
 use std::collections::BTreeMap;
-use std::convert::Infallible;
 
 use kt_client::props::Properties;
 use kt_ops::stalls::StallWatch;
@@ -56,7 +55,7 @@ impl WatchedClient {
         self
     }
 
-    pub async fn run(self, stalls: &Stalls) -> Infallible {
+    pub async fn run(self, stalls: &Stalls) -> ! {
         let kind = self.kind;
         let name = match &self.owner {
             Owner::Worker => "the worker".to_owned(),

@@ -2,7 +2,7 @@
 
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use maud::{DOCTYPE, Markup, html};
+use maud::{DOCTYPE, Html, html};
 
 use crate::Shared;
 use crate::login::Login;
@@ -46,7 +46,7 @@ const SECTIONS: &[(&str, &str, &str)] = &[
     ("journal", "Journal", "M8 2a6 6 0 1 0 .01 0M8 4.5V8l2.5 1.5"),
 ];
 
-pub fn html(status: StatusCode, page: Markup) -> Response {
+pub fn html(status: StatusCode, page: Html) -> Response {
     (
         status,
         [(header::CONTENT_TYPE, "text/html; charset=utf-8")],
@@ -55,7 +55,7 @@ pub fn html(status: StatusCode, page: Markup) -> Response {
         .into_response()
 }
 
-fn document(base: &str, title: &str, theme: Option<&str>, body: Markup) -> Markup {
+fn document(base: &str, title: &str, theme: Option<&str>, body: Html) -> Html {
     html! {
         (DOCTYPE)
         html lang="en" data-theme=[theme] {
@@ -73,7 +73,7 @@ fn document(base: &str, title: &str, theme: Option<&str>, body: Markup) -> Marku
 }
 
 /// A page that belongs to no cluster.
-pub fn alone(shared: &Shared, status: StatusCode, title: &str, body: Markup) -> Response {
+pub fn alone(shared: &Shared, status: StatusCode, title: &str, body: Html) -> Response {
     let base = &shared.site.base;
     let main = html! { main.alone { img src={ (base) "/assets/icon.svg" } alt="kt" width="40" height="40"; h1 { (title) } (body) } };
     html(status, document(base, title, None, main))
@@ -110,7 +110,7 @@ impl From<Failure> for Page {
     }
 }
 
-pub fn log_out(shared: &Shared) -> Markup {
+pub fn log_out(shared: &Shared) -> Html {
     html! {
         @match &shared.login {
             Login::Oidc(..) => form method="post" action={ (shared.site.base) "/logout" } { button.quiet { "Log out" } },
@@ -120,7 +120,7 @@ pub fn log_out(shared: &Shared) -> Markup {
     }
 }
 
-fn sidebar(visit: &Visit, section: &str) -> Markup {
+fn sidebar(visit: &Visit, section: &str) -> Html {
     let (cluster, all) = (&visit.cluster.given, visit.shared.clusters_of(&visit.caller));
     let base = &visit.shared.site.base;
     let roles = Vec::from_iter(visit.rights.roles().iter().map(|role| role.name.as_str())).join(", ");

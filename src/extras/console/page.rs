@@ -6,7 +6,7 @@ use kt_client::ApiError;
 use kt_formats::wire::ErrorCode;
 use kt_ops::harm::{HarmId, Refused};
 use kt_ops::operations::Command;
-use maud::Markup;
+use maud::Html;
 use serde_json::Value;
 
 use crate::visit::Visit;
@@ -17,8 +17,8 @@ pub struct Page {
     /// The pages above it, with their addresses.
     pub trail: Vec<(String, String)>,
     /// Beside the title.
-    pub actions: Markup,
-    pub body: Markup,
+    pub actions: Html,
+    pub body: Html,
     pub command: Option<Command>,
     /// What the command prints with `-o json`. It is only made for a visit that wants it.
     pub json: Option<String>,
@@ -29,11 +29,11 @@ pub struct Page {
 }
 
 impl Page {
-    pub fn new(title: impl Into<String>, body: Markup) -> Self {
+    pub fn new(title: impl Into<String>, body: Html) -> Self {
         Self {
             title: title.into(),
             trail: Vec::new(),
-            actions: Markup::default(),
+            actions: Html::default(),
             body,
             command: None,
             json: None,
@@ -48,7 +48,7 @@ impl Page {
         self
     }
 
-    pub fn actions(self, actions: Markup) -> Self {
+    pub fn actions(self, actions: Html) -> Self {
         Self { actions, ..self }
     }
 

@@ -7,7 +7,6 @@
 //! then everything that the partition had at 12:00:00 has been copied.
 
 use std::collections::BTreeMap;
-use std::convert::Infallible;
 use std::net::SocketAddr;
 use std::ops::Range;
 use std::sync::Arc;
@@ -211,9 +210,9 @@ impl Gauge {
     }
 
     /// Polls the source forever. A backup has no `Admin`, and needs no polling, because its end offsets do not move.
-    pub(crate) async fn watch(&self, source: Option<&Admin>) -> Infallible {
+    pub(crate) async fn watch(&self, source: Option<&Admin>) -> ! {
         let Some(source) = source else {
-            return std::future::pending().await;
+            std::future::pending::<!>().await;
         };
         loop {
             self.sample(source).await;

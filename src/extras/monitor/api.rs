@@ -1,6 +1,5 @@
 //! The routes: Burrow's API v3, and `/metrics`.
 
-use std::convert::Infallible;
 use std::sync::Arc;
 
 use axum::Router;
@@ -58,7 +57,7 @@ pub fn burrow_status(verdict: Verdict) -> (&'static str, i64) {
 }
 
 async fn scrape(State(all): State<All>) -> Response {
-    let body = futures_util::stream::iter(metrics::families(&all).map(Ok::<_, Infallible>));
+    let body = futures_util::stream::iter(metrics::families(&all).map(Ok::<_, !>));
     (
         [(header::CONTENT_TYPE, "text/plain; version=0.0.4; charset=utf-8")],
         Body::from_stream(body),
@@ -87,9 +86,9 @@ struct Call {
 type Two = Path<(String, String)>;
 
 impl FromRequestParts<All> for Call {
-    type Rejection = Infallible;
+    type Rejection = !;
 
-    async fn from_request_parts(parts: &mut Parts, all: &All) -> Result<Self, Infallible> {
+    async fn from_request_parts(parts: &mut Parts, all: &All) -> Result<Self, !> {
         let names = Path::<Vec<String>>::from_request_parts(parts, all)
             .await
             .map(|path| path.0)

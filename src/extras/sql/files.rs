@@ -21,7 +21,7 @@ use crate::decode::number::Room;
 use crate::error::{Error, Result, refuse};
 use crate::types;
 
-const DELIMITERS: [u8; 4] = [b'|', b'\t', b';', b','];
+const DELIMITERS: [u8; 4] = *b"|\t;,";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FileFormat {

@@ -94,11 +94,20 @@ pub enum ClientAuth {
     Required(Vec<CertificateDer<'static>>),
 }
 
+/// ring's algorithms, without those that kt adds.
+#[expect(
+    deprecated,
+    reason = "rustls wants post-quantum key exchange, but its provider for that is a large C library"
+)]
+pub fn ring_provider() -> rustls::crypto::CryptoProvider {
+    rustls::crypto::ring::default_provider()
+}
+
 fn provider() -> Arc<rustls::crypto::CryptoProvider> {
     #[cfg(feature = "p521")]
     let provider = curves::provider();
     #[cfg(not(feature = "p521"))]
-    let provider = rustls::crypto::ring::default_provider();
+    let provider = ring_provider();
     Arc::new(provider)
 }
 

@@ -105,7 +105,7 @@ pub fn time_ago_ms(age: Duration) -> i64 {
 }
 
 /// In Kafka's `--command-property`, a key without `=` has an empty value.
-pub fn property(pair: &str) -> Result<String, std::convert::Infallible> {
+pub fn property(pair: &str) -> Result<String, !> {
     let separator = if pair.contains('=') { "" } else { "=" };
 
     Ok(format!("{pair}{separator}"))

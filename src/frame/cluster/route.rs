@@ -19,7 +19,7 @@ pub struct RouteArgs {
 impl RouteArgs {
     /// Makes them common options of the command.
     pub fn add_to(&self, common: &mut Parsed) {
-        let map = Some(self.map.join(",")).filter(|_| !self.map.is_empty());
+        let map = (!self.map.is_empty()).then(|| self.map.join(","));
         for (option, value) in [(opts::VIA, self.via.clone()), (opts::MAP, map)] {
             if value.is_some() {
                 common.remove(option);

@@ -180,7 +180,7 @@ fn text_has_at_most_32767_bytes() {
 
 #[test]
 fn requests_and_responses_are_flexible_since_the_same_version() {
-    for pair in api::CODECS.chunks_exact(2) {
+    for pair in api::CODECS.as_chunks::<2>().0 {
         let (request, response) = (&pair[0].schema, &pair[1].schema);
         assert_eq!(request.flexible_since, response.flexible_since, "{}", request.name);
     }

@@ -1,7 +1,6 @@
 //! The values that expressions read and give, and their parser.
 
 use std::cell::RefCell;
-use std::convert::Infallible;
 
 use qj::io::simd::SimdParser;
 use qj::io::tape::{Doc, Node, NodeKind};
@@ -103,7 +102,7 @@ fn build_array(document: &Doc<'_>, node: Node, reads: &Reads) -> Array {
 
     let Ok(()) = document.for_each_element(node, |item| {
         array.push(build(document, item, of_item));
-        Ok::<(), Infallible>(())
+        Ok::<(), !>(())
     });
     array
 }
@@ -117,7 +116,7 @@ fn build_object(document: &Doc<'_>, node: Node, reads: &Reads) -> Object {
         if let Some(of_field) = reads.of_field(name) {
             object.insert(name.into(), build(document, value, of_field));
         }
-        Ok::<(), Infallible>(())
+        Ok::<(), !>(())
     });
     object
 }

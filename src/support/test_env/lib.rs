@@ -82,7 +82,7 @@ fn state_directory() -> PathBuf {
     binary.with_extension(format!("state-{}", process::id()))
 }
 
-#[ctor::ctor]
+#[ctor::ctor(unsafe)]
 fn isolate() {
     for (name, _) in env::vars_os() {
         if name.to_str().is_some_and(is_removed) {
@@ -97,7 +97,7 @@ fn isolate() {
     }
 }
 
-#[ctor::dtor]
+#[dtor::dtor(unsafe)]
 fn clean_up() {
     // The directory exists only if a test has stored something.
     fs::remove_dir_all(state_directory()).ok();

@@ -1,6 +1,5 @@
 //! One run of the producer: it sends the input until that ends or fails, and then accounts for the records.
 
-use std::convert::Infallible;
 use std::io::ErrorKind;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -521,7 +520,7 @@ impl Session<'_> {
 }
 
 /// Without a word, a command that delivers its buffer after Ctrl-C would seem to hang.
-async fn explain_slow_end(mut signal: ShutdownSignal, backlog: Backlog) -> Infallible {
+async fn explain_slow_end(mut signal: ShutdownSignal, backlog: Backlog) -> ! {
     signal.requested().await;
     tokio::time::sleep(SLOW_END).await;
 

@@ -1,7 +1,6 @@
 //! Starts and stops tasks until they are what a connector's config and target state call for.
 
 use std::collections::BTreeMap;
-use std::convert::Infallible;
 use std::time::Duration;
 
 use futures_util::future::join_all;
@@ -120,7 +119,7 @@ impl Herder {
     }
 
     /// Gives connectors the tasks for what their scouts find.
-    pub async fn follow_scouts(&self) -> Infallible {
+    pub async fn follow_scouts(&self) -> ! {
         loop {
             self.news.notified().await;
             let inner = &mut *self.inner.lock().await;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use kt_ops::connect::secrets::{Secrets, is_secret_key};
 use kt_ops::connect::{Config, Workers};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{Form, connector_json};
 use crate::page::Failure;
@@ -112,7 +112,7 @@ fn fields(workers: &Workers, values: Config) -> Vec<Field> {
     fields
 }
 
-fn plugin_links(visit: &Visit, workers: &Workers) -> Markup {
+fn plugin_links(visit: &Visit, workers: &Workers) -> Html {
     let field = format!("{FIELD_PREFIX}{CLASS}");
 
     html! {

@@ -1,7 +1,5 @@
 //! Sends dead letters back: those of the plan, and none that have come since.
 
-use std::convert::Infallible;
-
 use kt_client::ApiError;
 use kt_ops::plan::{Edit, Gate, Outcome, Resource, State};
 use kt_pipeline::dead_letters::Survey;
@@ -98,7 +96,7 @@ impl Resending {
                 }
                 Err(e) => all.push(failed(format!("{e}. A new plan sends the rest, and none twice."))),
             }
-            Ok::<_, Infallible>(())
+            Ok::<_, !>(())
         };
         let Ok(_) = match gate {
             Some(gate) => gate.around_async(edit.clone(), sending).await,

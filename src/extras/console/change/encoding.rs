@@ -3,7 +3,7 @@
 use kt_ops::operations::Command;
 use kt_ops::records::decode::Primitive;
 use kt_ops::records::{LeaderTimeouts, OwnedRecord, Partitions, Received, Selection, last};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::schema_text;
 use crate::cluster::QUESTION_LIMIT;
@@ -54,7 +54,7 @@ impl Encoded {
             .options("message", schema.message.as_deref().filter(|_| part == "value"))
     }
 
-    pub fn notices(&self, visit: &Visit, part: &str) -> Markup {
+    pub fn notices(&self, visit: &Visit, part: &str) -> Html {
         let Some(schema) = &self.schema else {
             let text = format!("The {part} is sent as text. Consumers that expect a schema fail on it.");
             return html! { @if is_plain(visit, part) { (parts::notice(Tone::Warn, text)) } };
@@ -85,7 +85,7 @@ fn subject(visit: &Visit, topic: &str, part: &str) -> String {
 }
 
 /// What the form has below the field.
-pub fn choice(visit: &Visit, topic: &str, part: &str) -> Markup {
+pub fn choice(visit: &Visit, topic: &str, part: &str) -> Html {
     let subject = subject(visit, topic, part);
     let plain = form::check(
         visit,

@@ -6,7 +6,7 @@ use kt_client::topic_name;
 use kt_ops::groups::kinds::common_kind;
 use kt_ops::groups::reset::{ResetOffsets, Scenario};
 use kt_ops::groups::{Committed, DeleteGroups, DeleteOffsets, Groups, Kind, Topics, committed};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{Form, Proposal, operation};
 use crate::page::Failure;
@@ -74,7 +74,7 @@ async fn visible_offsets(visit: &Visit, group: &str) -> Result<Committed, Failur
 }
 
 /// A form also works without them.
-fn current_offsets(offsets: Result<Committed, Failure>) -> Markup {
+fn current_offsets(offsets: Result<Committed, Failure>) -> Html {
     let mut offsets: Vec<_> = match offsets {
         Ok(offsets) if offsets.is_empty() => return html! { p.hint { "The group has no visible offsets." } },
         Ok(offsets) => offsets.into_iter().collect(),

@@ -29,7 +29,7 @@ use kt_client::wording::brief;
 use kt_ops::harm::HarmId;
 use kt_ops::operations::{Command, Warning};
 use kt_ops::plan::{Edit, Outcome, wording};
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::json;
 
 use crate::page::{Answer, Failure, Page, reason};
@@ -51,7 +51,7 @@ struct Proposal {
     /// The command's name in the journal.
     name: &'static str,
     /// What the page shows above the edits.
-    details: Markup,
+    details: Html,
     warnings: Vec<Warning>,
     work: Work,
     /// The page to go back to, and that to go on to if it is another.
@@ -62,7 +62,7 @@ struct Proposal {
 #[derive(Debug)]
 struct Form {
     title: String,
-    fields: Markup,
+    fields: Html,
     back: String,
 }
 
@@ -163,7 +163,7 @@ fn hidden_form(visit: &Visit, page: &str) -> Form {
 }
 
 /// A box for the harm that has stopped the change, and for those that the visitor has accepted before.
-fn harm_boxes(visit: &Visit, refused: Option<HarmId>) -> Markup {
+fn harm_boxes(visit: &Visit, refused: Option<HarmId>) -> Html {
     let consent = visit.consent();
     let shown = HarmId::all().filter(|id| refused == Some(*id) || !consent.checks(*id));
 
@@ -184,7 +184,7 @@ fn refusals(outcomes: &[Outcome]) -> Vec<String> {
         .collect()
 }
 
-fn notices(warnings: &[Warning]) -> Markup {
+fn notices(warnings: &[Warning]) -> Html {
     const MAX_SHOWN: usize = 20;
 
     html! {

@@ -4,7 +4,7 @@ use kt_formats::TopicPartition;
 use kt_ops::operations::Command;
 use kt_ops::plan::send::{SendRecord, choose_partition};
 use kt_ops::write_target::{Outline, Target};
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::json;
 
 use super::encoding::Encoded;
@@ -33,7 +33,7 @@ pub(super) fn form(visit: &Visit) -> Result<Form, Failure> {
     })
 }
 
-fn preview(headers: &[(&str, Option<&[u8]>)], key: Option<&[u8]>, value: Option<&[u8]>) -> Markup {
+fn preview(headers: &[(&str, Option<&[u8]>)], key: Option<&[u8]>, value: Option<&[u8]>) -> Html {
     let row =
         |name: &str, bytes| html! { tr { th.wrap scope="row" { (name) } td.wrap { code { (bytes::brief(bytes)) } } } };
     let rows = html! {

@@ -1,7 +1,7 @@
 //! Shows why a change was refused, in words that fit a page.
 
 use axum::http::StatusCode;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::page::{Failure, Page};
 use crate::parts::{self, Tone};
@@ -10,7 +10,7 @@ use crate::visit::Visit;
 /// What separates the sentences of a message, and the alternatives within its advice.
 const SEPARATORS: [&str; 4] = [". ", "; ", ", ", ": "];
 
-pub(super) fn notice(failure: &Failure) -> Markup {
+pub(super) fn notice(failure: &Failure) -> Html {
     parts::notice(Tone::Bad, without_options(&failure.text))
 }
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 use kt_client::admin::{ConfigEntry, ConfigResource, ConfigSource, DescribeConfigsOptions, ResourceType};
 use kt_ops::time::parse_duration;
 use kt_ops::words::parse_rate;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::properties;
 use crate::page::Failure;
@@ -108,7 +108,7 @@ async fn catalog(visit: &Visit, topic: Option<&str>) -> BTreeMap<String, Field> 
     fields
 }
 
-pub async fn fields(visit: &Visit, topic: Option<&str>) -> Markup {
+pub async fn fields(visit: &Visit, topic: Option<&str>) -> Html {
     let mut catalog = catalog(visit, topic).await;
     for (name, value) in visit.params.with_prefix(FIELD_PREFIX) {
         catalog.entry(name.to_owned()).or_default().value = value.to_owned();

@@ -6,7 +6,7 @@ use std::fmt::Write;
 
 use kt_formats::printable;
 use kt_ops::words::size;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// How much a row shows, how much a page, and how much of binary data.
 const ROW_BYTES: usize = 240;
@@ -35,7 +35,7 @@ pub fn length(bytes: &[u8]) -> String {
 }
 
 /// On one line.
-pub fn brief(bytes: Option<&[u8]>) -> Markup {
+pub fn brief(bytes: Option<&[u8]>) -> Html {
     let Some(bytes) = bytes else {
         return html! { span.dim { "null" } };
     };
@@ -57,7 +57,7 @@ pub fn brief(bytes: Option<&[u8]>) -> Markup {
 }
 
 /// Like [`brief`], with JSON in colour.
-pub fn coloured(bytes: Option<&[u8]>) -> Markup {
+pub fn coloured(bytes: Option<&[u8]>) -> Html {
     let Some(json) = bytes
         .filter(|bytes| bytes.len() <= PAGE_BYTES)
         .and_then(Node::of_container)
@@ -74,7 +74,7 @@ pub fn spread(text: &str) -> String {
 }
 
 /// JSON is indented, and a long text cut.
-pub fn whole(name: &str, bytes: &[u8]) -> Markup {
+pub fn whole(name: &str, bytes: &[u8]) -> Html {
     let (shown, count) = match text(bytes, PAGE_BYTES) {
         Some(text) => (indented(text).unwrap_or_else(|| text.replace("\r\n", "\n")), text.len()),
         None => (dump(&bytes[..bytes.len().min(DUMP_BYTES)]), bytes.len().min(DUMP_BYTES)),

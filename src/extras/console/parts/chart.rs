@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 const WIDTH: f64 = 600.0;
 const HEIGHT: f64 = 120.0;
@@ -19,13 +19,13 @@ fn round_up(value: f64) -> f64 {
 }
 
 /// A time of day, which the page's script shows in the user's zone if they choose that.
-fn clock(ms: i64) -> Markup {
+fn clock(ms: i64) -> Html {
     let time = chrono::DateTime::from_timestamp_millis(ms).unwrap_or_default();
 
     html! { time.clock datetime=(time.format("%Y-%m-%dT%H:%M:%SZ")) { (time.format("%H:%M:%S")) } }
 }
 
-pub fn chart(title: &str, points: &[(i64, Option<f64>)], show: impl Fn(Option<f64>) -> Markup) -> Markup {
+pub fn chart(title: &str, points: &[(i64, Option<f64>)], show: impl Fn(Option<f64>) -> Html) -> Html {
     let points = &points[points.iter().take_while(|(_, value)| value.is_none()).count()..];
     let (first, last) = (points.first().map_or(0, |p| p.0), points.last().map_or(0, |p| p.0));
     let top = round_up(points.iter().filter_map(|p| p.1).fold(0.0, f64::max));

@@ -6,7 +6,7 @@ use kt_client::admin::{ConfigEntry, ConfigSource};
 use kt_ops::connect::secrets::hide_embedded;
 use kt_ops::time::{parse_duration, short_duration};
 use kt_ops::words;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// A config's form field has this before the config's name.
 pub const FIELD_PREFIX: &str = "config.";
@@ -53,7 +53,7 @@ fn source(config: &ConfigEntry) -> &'static str {
 }
 
 /// The configs that differ from the defaults come first.
-pub fn table<'a>(name: &str, configs: impl IntoIterator<Item = &'a ConfigEntry>) -> Markup {
+pub fn table<'a>(name: &str, configs: impl IntoIterator<Item = &'a ConfigEntry>) -> Html {
     let mut configs: Vec<_> = configs.into_iter().collect();
     configs.sort_by_key(|config| (config.is_default(), &config.name));
 
@@ -93,7 +93,7 @@ pub struct Field {
 }
 
 impl Field {
-    fn render(&self) -> Markup {
+    fn render(&self) -> Html {
         let id = format!("{FIELD_PREFIX}{}", self.name);
         let hint_id = format!("{id}-hint");
         let list_id = (!self.choices.is_empty()).then(|| format!("{id}-choices"));
@@ -133,7 +133,7 @@ impl Field {
 }
 
 /// `last` follows the fields that are folded away.
-pub fn fieldset(hint: &str, fields: &[Field], last: Option<Markup>) -> Markup {
+pub fn fieldset(hint: &str, fields: &[Field], last: Option<Html>) -> Html {
     let (shown, folded): (Vec<_>, Vec<_>) = fields
         .iter()
         .partition(|field| field.is_common || !field.value.is_empty());

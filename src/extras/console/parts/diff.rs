@@ -1,13 +1,13 @@
 //! How two texts differ, line by line. JSON gets a line for each value.
 
 use kt_formats::printable;
-use maud::{Markup, html};
+use maud::{Html, html};
 use similar::{ChangeTag, TextDiff};
 
 use super::bytes::spread;
 
 /// `None` if they are equal.
-pub fn diff(name: &str, old: &str, new: &str) -> Option<Markup> {
+pub fn diff(name: &str, old: &str, new: &str) -> Option<Html> {
     let (old, new) = (spread(old), spread(new));
     let diff = TextDiff::configure()
         .timeout(std::time::Duration::from_secs(1))

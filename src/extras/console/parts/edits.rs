@@ -2,14 +2,14 @@
 
 use kt_ops::plan::wording::{self, action, shown};
 use kt_ops::plan::{Edit, Outcome, Resource, State};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{Tone, amount, badge, configs, digits, table};
 
 /// A plan may have a row for each partition of a cluster.
 const MAX_ROWS: usize = 1000;
 
-fn state(thing: &Resource, state: &State) -> Markup {
+fn state(thing: &Resource, state: &State) -> Html {
     html! {
         @match shown(thing, state).filter(|_| *state != State::Unknown) {
             Some(offset) if matches!(thing, Resource::Records { partition: Some(_), .. }) => { "starts at offset " code { (offset) } }
@@ -52,7 +52,7 @@ pub fn line(edit: &Edit) -> String {
     }
 }
 
-pub fn edits(name: &str, outcomes: &[Outcome]) -> Markup {
+pub fn edits(name: &str, outcomes: &[Outcome]) -> Html {
     let rows = html! {
         @for Outcome { edit, .. } in outcomes.iter().take(MAX_ROWS) {
             @let (word, sign) = if deletes_records(edit) { ("delete", '-') } else { action(edit) };

@@ -6,7 +6,7 @@ use std::fmt;
 use kt_formats::printable;
 use kt_ops::records::members::Members;
 use kt_ops::words::count;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::value::RawValue;
 
 /// What is deeper does not count as JSON.
@@ -41,7 +41,7 @@ fn path_to(outer: &str, name: &str) -> String {
 }
 
 /// Escapes that JSON does not need are resolved.
-fn scalar(json: &str, limit: usize) -> Markup {
+fn scalar(json: &str, limit: usize) -> Html {
     let (class, text) = match serde_json::from_str::<String>(json) {
         Ok(text) => ("j-text", quoted(&text)),
         Err(_) => (
@@ -120,7 +120,7 @@ impl<'a> Node<'a> {
     }
 
     /// It breaks off once there is no `room` for more characters.
-    pub fn line(&self, room: &mut usize) -> Markup {
+    pub fn line(&self, room: &mut usize) -> Html {
         let mut take = |text: &str| std::mem::replace(room, room.saturating_sub(text.len() + 1));
         if let Self::Scalar(json) = self {
             return scalar(json, take(json));
@@ -141,7 +141,7 @@ impl<'a> Node<'a> {
     }
 
     /// Each single value is a button that knows its path.
-    pub fn tree(&self, path: &str, name: Option<&str>) -> Markup {
+    pub fn tree(&self, path: &str, name: Option<&str>) -> Html {
         let (entries, [open, close]) = (self.entries(), self.brackets());
         let label = html! { @if let Some(name) = name { span.j-name { (printable::line(&quoted(name))) } ": " } };
         let is_open = entries.len() <= MAX_OPEN || !path.contains(['.', '[']);
@@ -162,7 +162,7 @@ impl<'a> Node<'a> {
 }
 
 /// A button that makes a column of a field, or a filter of its value, which is JSON.
-pub fn field(path: &str, json: Option<&str>, text: Markup) -> Markup {
+pub fn field(path: &str, json: Option<&str>, text: Html) -> Html {
     html! { button.leaf type="button" aria-expanded="false" data-path=(path) data-json=[json.filter(|json| json.len() <= MAX_FILTER_BYTES)] { (text) } }
 }
 

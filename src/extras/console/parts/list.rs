@@ -2,7 +2,7 @@
 
 use std::cmp::Ordering;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{amount, empty, table_with};
 use crate::visit::Visit;
@@ -13,7 +13,7 @@ const ROWS: usize = 100;
 pub type Column<T> = (&'static str, Option<fn(&T, &T) -> Ordering>);
 
 /// The field that filters while one types. It keeps the rest of the address.
-pub fn filter(visit: &Visit, label: &str, more: Markup) -> Markup {
+pub fn filter(visit: &Visit, label: &str, more: Html) -> Html {
     let kept = visit
         .params
         .iter()
@@ -45,7 +45,7 @@ pub fn matcher(visit: &Visit) -> impl Fn(&str) -> bool + use<> {
 }
 
 /// The items of the page that the address asks for, and the links to the others.
-pub fn paged<'a, T>(visit: &Visit, name: &str, all: &'a [T]) -> (&'a [T], Markup) {
+pub fn paged<'a, T>(visit: &Visit, name: &str, all: &'a [T]) -> (&'a [T], Html) {
     let last = all.len().div_ceil(ROWS).max(1);
     let page = visit
         .params
@@ -70,11 +70,11 @@ pub fn paged<'a, T>(visit: &Visit, name: &str, all: &'a [T]) -> (&'a [T], Markup
 /// `items` have passed the filter, and are in the order for a visit that asks for none. `nothing` stands for an empty list.
 pub fn table<T>(
     visit: &Visit,
-    (name, nothing): (&str, Markup),
+    (name, nothing): (&str, Html),
     columns: &[Column<T>],
     mut items: Vec<T>,
-    row: impl Fn(&T) -> Markup,
-) -> Markup {
+    row: impl Fn(&T) -> Html,
+) -> Html {
     if items.is_empty() {
         let unmatched = |words| empty("Nothing matches", format!("No name has “{words}”."));
         return html! { div { (visit.params.get("q").map_or(nothing, unmatched)) } };

@@ -12,7 +12,7 @@ pub mod replicas;
 
 use kt_ops::lag::{Verdict, Visibility};
 use kt_ops::time::rough_duration;
-use maud::{Markup, Render, html};
+use maud::{Html, ToHtml, html};
 
 use crate::cache::Loaded;
 use crate::watch::Seen;
@@ -36,15 +36,15 @@ impl Tone {
     }
 }
 
-pub fn badge(tone: Tone, text: impl Render) -> Markup {
+pub fn badge(tone: Tone, text: impl ToHtml) -> Html {
     html! { span class={ "badge " (tone.class()) } { (text) } }
 }
 
-pub fn notice(tone: Tone, text: impl Render) -> Markup {
+pub fn notice(tone: Tone, text: impl ToHtml) -> Html {
     html! { p class={ "notice " (tone.class()) } role=(if tone == Tone::Bad { "alert" } else { "status" }) { (text) } }
 }
 
-pub fn verdict(verdict: Verdict) -> Markup {
+pub fn verdict(verdict: Verdict) -> Html {
     let tone = match verdict {
         Verdict::Ok => Tone::Good,
         Verdict::Warn | Verdict::Unknown => Tone::Warn,
@@ -65,11 +65,11 @@ pub fn digits(number: i64) -> String {
 }
 
 /// What is not known is never shown as 0.
-pub fn known(value: Option<impl Render>) -> Markup {
+pub fn known(value: Option<impl ToHtml>) -> Html {
     html! { @if let Some(value) = value { (value) } @else { span.dim title="Unknown" { "–" } } }
 }
 
-pub fn number(value: Option<i64>) -> Markup {
+pub fn number(value: Option<i64>) -> Html {
     known(value.map(digits))
 }
 
@@ -77,7 +77,7 @@ pub fn amount(count: usize) -> String {
     digits(count.try_into().unwrap_or(i64::MAX))
 }
 
-pub fn size(bytes: Option<i64>) -> Markup {
+pub fn size(bytes: Option<i64>) -> Html {
     known(
         bytes.map(
             |bytes| html! { data value=(bytes) title={ (digits(bytes)) " bytes" } { (kt_ops::words::size(bytes)) } },
@@ -86,14 +86,14 @@ pub fn size(bytes: Option<i64>) -> Markup {
 }
 
 /// From a second on, in whole seconds.
-pub fn duration(ms: Option<i64>) -> Markup {
+pub fn duration(ms: Option<i64>) -> Html {
     known(ms.map(|ms| match ms {
         0 => "0".to_owned(),
         _ => rough_duration(ms),
     }))
 }
 
-pub fn rate(per_second: Option<f64>) -> Markup {
+pub fn rate(per_second: Option<f64>) -> Html {
     let text = |rate: f64| {
         if rate > 0.0 && rate < 9.95 {
             format!("{rate:.1}")
@@ -105,7 +105,7 @@ pub fn rate(per_second: Option<f64>) -> Markup {
 }
 
 /// In UTC, like the times in commands. `times.mjs` can convert it to the browser's zone.
-pub fn time(ms: Option<i64>) -> Markup {
+pub fn time(ms: Option<i64>) -> Html {
     let shown = |ms| match chrono::DateTime::from_timestamp_millis(ms) {
         Some(time) => html! {
             time datetime=(time.format("%Y-%m-%dT%H:%M:%S%.3fZ")) { (time.format("%Y-%m-%d %H:%M:%S%.3f")) }
@@ -120,21 +120,21 @@ pub fn ids(ids: &[i32]) -> String {
 }
 
 /// A bar that is filled to a share from 0 to 1. The text beside it has to say the same.
-pub fn meter(share: f64, tone: Tone) -> Markup {
+pub fn meter(share: f64, tone: Tone) -> Html {
     let width = format!("{:.1}%", share.clamp(0.0, 1.0) * 100.0);
     html! { svg class={ "meter " (tone.class()) } aria-hidden="true" { rect width=(width) height="100%" {} } }
 }
 
-pub fn figures(all: &[(&str, Markup)]) -> Markup {
+pub fn figures(all: &[(&str, Html)]) -> Html {
     html! { dl.figures { @for (name, value) in all { div { dt { (name) } dd { (value) } } } } }
 }
 
-pub fn section(title: &str, body: Markup) -> Markup {
+pub fn section(title: &str, body: Html) -> Html {
     html! { section { h2 { (title) } (body) } }
 }
 
 /// The zone is hidden while times are local.
-fn heading_text(heading: &str) -> Markup {
+fn heading_text(heading: &str) -> Html {
     match heading.strip_suffix(" (UTC)") {
         Some(text) => html! { (text) span.utc { " (UTC)" } },
         None => html! { (heading.trim_start_matches('#')) },
@@ -142,13 +142,13 @@ fn heading_text(heading: &str) -> Markup {
 }
 
 /// Headings that begin with `#` are those of numbers.
-pub fn table(name: &str, headings: &[&str], rows: Markup) -> Markup {
+pub fn table(name: &str, headings: &[&str], rows: Html) -> Html {
     let heading = |text: &str| html! { th.number[text.starts_with('#')] scope="col" { (heading_text(text)) } };
     table_with(name, html! { @for text in headings { (heading(text)) } }, rows)
 }
 
 /// A table that is wider than the screen scrolls by itself, also by keyboard.
-pub fn table_with(name: &str, headings: Markup, rows: Markup) -> Markup {
+pub fn table_with(name: &str, headings: Html, rows: Html) -> Html {
     html! {
         div.scroll tabindex="0" role="group" aria-label=(name) {
             table aria-label=(name) { thead { tr { (headings) } } tbody { (rows) } }
@@ -156,21 +156,21 @@ pub fn table_with(name: &str, headings: Markup, rows: Markup) -> Markup {
     }
 }
 
-pub fn empty(title: &str, advice: impl Render) -> Markup {
+pub fn empty(title: &str, advice: impl ToHtml) -> Html {
     html! { div.state { p.title { (title) } p { (advice) } } }
 }
 
-pub fn loading(what: &str) -> Markup {
+pub fn loading(what: &str) -> Html {
     html! { div.state role="status" { p.waiting { (what) } } }
 }
 
 /// One line in place of a section's table.
-pub fn note(text: impl Render) -> Markup {
+pub fn note(text: impl ToHtml) -> Html {
     html! { p.note { (text) } }
 }
 
 /// Shows a value from a cache, or why it is missing.
-pub fn loaded<T>(value: &Loaded<T>, show: impl FnOnce(&T) -> Markup) -> Markup {
+pub fn loaded<T>(value: &Loaded<T>, show: impl FnOnce(&T) -> Html) -> Html {
     match value.as_deref() {
         Some(Ok(value)) => show(value),
         Some(Err(failure)) => note(format!("Unavailable: {}", failure.text)),
@@ -179,7 +179,7 @@ pub fn loaded<T>(value: &Loaded<T>, show: impl FnOnce(&T) -> Markup) -> Markup {
 }
 
 /// Says what the figures of the watch lack.
-pub fn caveats(seen: &Seen) -> Markup {
+pub fn caveats(seen: &Seen) -> Html {
     html! {
         div.notices {
             @if let Some(why) = seen.troubles.iter().flatten().next() {

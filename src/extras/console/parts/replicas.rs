@@ -1,6 +1,6 @@
 //! The picture of a partition: which broker has a replica, which leads, and which are in sync.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// With more brokers than this, a column for each would be too wide.
 const MAX_COLUMNS: usize = 6;
@@ -14,7 +14,7 @@ pub struct Replicas<'a> {
 }
 
 impl Replicas<'_> {
-    fn chip(&self, broker: i32, names_broker: bool) -> Markup {
+    fn chip(&self, broker: i32, names_broker: bool) -> Html {
         let (class, text) = match (self.leader == Some(broker), self.in_sync.contains(&broker)) {
             _ if self.down.contains(&broker) => ("down", "Down"),
             (true, _) => ("leader", "Leader"),
@@ -25,7 +25,7 @@ impl Replicas<'_> {
     }
 
     /// A cell below each of [`headings`].
-    pub fn cells(&self, brokers: &[i32]) -> Markup {
+    pub fn cells(&self, brokers: &[i32]) -> Html {
         html! {
             @if brokers.len() > MAX_COLUMNS {
                 td { @for broker in self.all { (self.chip(*broker, true)) " " } }
@@ -36,7 +36,7 @@ impl Replicas<'_> {
     }
 }
 
-pub fn headings(noun: &str, brokers: &[i32]) -> Markup {
+pub fn headings(noun: &str, brokers: &[i32]) -> Html {
     html! {
         @if brokers.len() > MAX_COLUMNS {
             th scope="col" { "Replicas" }

@@ -5,7 +5,7 @@ use kt_formats::wire::ErrorCode;
 use kt_ops::acls::changes::all_acls;
 use kt_ops::operations::Command;
 use kt_ops::rows;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::page::{Failure, Page};
 use crate::parts::list::{self, Column};
@@ -15,7 +15,7 @@ use crate::visit::Visit;
 pub const HEADINGS: [&str; 6] = ["Principal", "Permission", "Operation", "Type", "Resource", "Host"];
 
 /// A cell below each of the [`HEADINGS`].
-pub fn cells(AclBinding { pattern, entry }: &AclBinding) -> Markup {
+pub fn cells(AclBinding { pattern, entry }: &AclBinding) -> Html {
     html! {
         th.wrap scope="row" { (entry.principal) }
         td { (parts::badge(if entry.permission == AclPermission::Allow { Tone::Good } else { Tone::Bad }, entry.permission.name())) }

@@ -7,7 +7,7 @@ use kt_ops::records::{LeaderTimeouts, Selection, Times};
 use kt_pipeline::analyze::unused::{self, Unused};
 use kt_pipeline::analyze::{self, Analysis};
 use kt_pipeline::{Pass, Source};
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::json;
 
 use super::records::{self, decoders};
@@ -112,7 +112,7 @@ pub async fn page(visit: &Visit) -> Result<Page, Failure> {
         .json(visit, || json!([found])))
 }
 
-fn findings(visit: &Visit, all: &Analysis) -> Markup {
+fn findings(visit: &Visit, all: &Analysis) -> Html {
     let largest = all.partitions.iter().map(|share| share.bytes).fold(1, u64::max) as f64;
     let (shown, links) = list::paged(visit, "partitions", &all.partitions);
     let partitions = html! {

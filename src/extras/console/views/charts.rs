@@ -1,7 +1,7 @@
 //! Charts of lag and rate over time. They include only the topics and groups that the user may look at.
 
 use kt_ops::time::short_duration;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::parts::{self, chart::chart};
 use crate::series::{MAX_SERIES, Metric, TimeRange};
@@ -11,14 +11,14 @@ use crate::visit::Visit;
 /// A chart's title, and the test for the series that it adds up.
 type Selection<'a> = (&'a str, &'a dyn Fn(&Metric) -> bool);
 
-pub fn of_group(visit: &Visit, name: &str) -> Markup {
+pub fn of_group(visit: &Visit, name: &str) -> Html {
     let is_rate = |metric: &Metric| matches!(metric, Metric::GroupRate(group) if **group == *name);
     let is_lag = |metric: &Metric| matches!(metric, Metric::GroupLag(group) if **group == *name);
 
     rate_and_lag(visit, ("Records consumed", &is_rate), ("Lag", &is_lag))
 }
 
-pub fn of_topic(visit: &Visit, name: &str) -> Markup {
+pub fn of_topic(visit: &Visit, name: &str) -> Html {
     let is_rate = |metric: &Metric| matches!(metric, Metric::TopicRate(topic) if **topic == *name);
     let is_lag = |metric: &Metric| match metric {
         Metric::TopicLag { topic, group } => **topic == *name && visit.rights.allow(Right::Look, group),
@@ -34,7 +34,7 @@ pub fn of_topic(visit: &Visit, name: &str) -> Markup {
 }
 
 /// For the overview of a user whose roles are limited by name.
-pub fn of_visible_names(visit: &Visit) -> Markup {
+pub fn of_visible_names(visit: &Visit) -> Html {
     let is_visible = |name: &str| visit.rights.allow(Right::Look, name);
     let is_rate = |metric: &Metric| matches!(metric, Metric::TopicRate(topic) if is_visible(topic));
     let is_lag = |metric: &Metric| matches!(metric, Metric::GroupLag(group) if is_visible(group));
@@ -46,7 +46,7 @@ pub fn of_visible_names(visit: &Visit) -> Markup {
     )
 }
 
-fn rate_and_lag(visit: &Visit, (rate_title, is_rate): Selection<'_>, (lag_title, is_lag): Selection<'_>) -> Markup {
+fn rate_and_lag(visit: &Visit, (rate_title, is_rate): Selection<'_>, (lag_title, is_lag): Selection<'_>) -> Html {
     let name = |range: TimeRange| short_duration(range.ms());
     let is_requested = |range: &TimeRange| visit.params.get("range") == Some(&name(*range));
     let chosen = TimeRange::ALL

@@ -4,7 +4,7 @@ use kt_ops::connect::Workers;
 use kt_ops::connect::status::{Connector, State};
 use kt_ops::operations::Command;
 use kt_ops::rows;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::page::{Failure, Page};
 use crate::parts::list::{self, Column};
@@ -24,7 +24,7 @@ pub fn workers(visit: &Visit) -> Result<Workers, Failure> {
         .ok_or_else(|| Failure::missing("This cluster has no Connect workers."))
 }
 
-pub fn state(state: &State) -> Markup {
+pub fn state(state: &State) -> Html {
     let tone = match state {
         State::Running => Tone::Good,
         State::Failed => Tone::Bad,

@@ -2,7 +2,7 @@
 
 use kt_ops::operations::Command;
 use kt_pipeline::dead_letters::{Choice, Custom, DEFAULT_MAX_ATTEMPTS, Fate, Group, Survey};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::analysis;
 use crate::page::{Failure, Page};
@@ -77,7 +77,7 @@ pub async fn survey(visit: &Visit) -> Result<Survey, Failure> {
     Ok(survey)
 }
 
-pub fn table(visit: &Visit, topic: &str, survey: &Survey) -> Markup {
+pub fn table(visit: &Visit, topic: &str, survey: &Survey) -> Html {
     let tone = |fate: Fate| match fate {
         Fate::Resent => Tone::Good,
         Fate::Waiting | Fate::Unconfirmed => Tone::Warn,

@@ -8,7 +8,7 @@ use kt_ops::explain::{self, Cause, DEFAULT_OBSERVATION, Explanation};
 use kt_ops::findings::{Finding, Id, Ignored};
 use kt_ops::lag::Group;
 use kt_ops::operations::Command;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tokio::sync::{Mutex, Semaphore};
 
 use super::record;
@@ -30,7 +30,7 @@ pub struct Observation {
     explanation: Explanation,
     ended: Instant,
     /// The blocking records as each user may see them. Without this, every refresh would add a read to the audit log.
-    previews: Mutex<Vec<(PreviewKey, Markup)>>,
+    previews: Mutex<Vec<(PreviewKey, Html)>>,
 }
 
 #[derive(Debug, PartialEq)]
@@ -77,7 +77,7 @@ fn cache_key(group: &Group) -> String {
     format!("{:x} {}", offsets.finish(), group.name)
 }
 
-pub async fn section(visit: &Visit, group: &Group) -> Markup {
+pub async fn section(visit: &Visit, group: &Group) -> Html {
     let has_caught_up =
         group.lag() == Some(0) && group.lost() == Some(0) && matches!(group.state, Some("Stable" | "Empty"));
 
@@ -105,14 +105,14 @@ pub async fn section(visit: &Visit, group: &Group) -> Markup {
 }
 
 /// The verdict of `kt lag`, which stands in until there is an observation.
-fn by_commits(group: &Group) -> Markup {
+fn by_commits(group: &Group) -> Html {
     let reason = group.reason().unwrap_or_default();
     let label = format!("{}: ", group.verdict().name());
 
     html! { p { (parts::verdict(group.verdict())) " " (reason.strip_prefix(&label).unwrap_or(&reason)) } }
 }
 
-async fn findings(visit: &Visit, group: &str, observation: &Observation) -> Markup {
+async fn findings(visit: &Visit, group: &str, observation: &Observation) -> Html {
     let Explanation {
         summary,
         causes,
@@ -166,7 +166,7 @@ fn hide_transactional_id(id: &mut Option<String>, is_visible: impl Fn(&str) -> b
     )
 }
 
-fn cause_and_remedy(visit: &Visit, group: &str, mut cause: Cause) -> Markup {
+fn cause_and_remedy(visit: &Visit, group: &str, mut cause: Cause) -> Html {
     if cause.id() == Id::NotAuthorized && !visit.may_open("acls") {
         return html! {
             p.title { "The ACLs keep the consumers from reading." }
@@ -206,7 +206,7 @@ fn cause_and_remedy(visit: &Visit, group: &str, mut cause: Cause) -> Markup {
     }
 }
 
-async fn preview(visit: &Visit, observation: &Observation, partition: &TopicPartition, offset: i64) -> Markup {
+async fn preview(visit: &Visit, observation: &Observation, partition: &TopicPartition, offset: i64) -> Html {
     if !visit.rights.allow(Right::Read, &partition.topic) {
         return html! { p.hint { "None of your roles may read this record." } };
     }
@@ -234,7 +234,7 @@ async fn preview(visit: &Visit, observation: &Observation, partition: &TopicPart
 }
 
 /// Reads the record as its own page does: with the same authorization, audit event and masks.
-async fn read(visit: &Visit) -> Result<Markup, Failure> {
+async fn read(visit: &Visit) -> Result<Html, Failure> {
     visit.enter("record").await?;
 
     let (preview, warnings) = record::read(visit, |raw, masked| {

@@ -4,7 +4,7 @@ use kt_client::wording::brief;
 use kt_ops::lag::{Group, PartitionLag, Report, Verdict};
 use kt_ops::operations::Command;
 use kt_ops::rows;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::cluster::QUESTION_LIMIT;
 use crate::page::{Failure, Page};
@@ -141,7 +141,7 @@ pub async fn one(visit: &Visit) -> Result<Page, Failure> {
         .json(visit, || rows::partition_lags(group, report.time_ms).collect()))
 }
 
-fn offsets(visit: &Visit, report: &Report, group: &Group) -> Markup {
+fn offsets(visit: &Visit, report: &Report, group: &Group) -> Html {
     let columns: [Column<&PartitionLag>; 8] = [
         ("Topic", Some(|a, b| a.partition.cmp(&b.partition))),
         ("#Partition", None),
@@ -187,7 +187,7 @@ fn offsets(visit: &Visit, report: &Report, group: &Group) -> Markup {
     )
 }
 
-fn members(group: &Group) -> Markup {
+fn members(group: &Group) -> Html {
     if group.members.is_empty() {
         return match group.state {
             Some(_) if group.findings.has_standalone_consumer => parts::empty(

@@ -6,7 +6,7 @@ use kt_ops::operations::Command;
 use kt_ops::status::Status;
 use kt_ops::status::report::unchecked_in;
 use kt_ops::words::count;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::brokers;
 use crate::parts::amount;
@@ -22,7 +22,7 @@ struct Link {
     url: String,
 }
 
-pub fn section(visit: &Visit, status: &Status, report: Option<&Report>) -> Markup {
+pub fn section(visit: &Visit, status: &Status, report: Option<&Report>) -> Html {
     let loads = brokers::load::known_so_far(visit);
     let mut snapshot = Snapshot::of(status);
     if let Some(report) = report {
@@ -88,7 +88,7 @@ fn is_shown(visit: &Visit, finding: &Finding) -> bool {
     sees_everything(visit) || !links(visit, finding).is_empty()
 }
 
-fn item(visit: &Visit, finding: &Finding) -> Markup {
+fn item(visit: &Visit, finding: &Finding) -> Html {
     let consequences: Vec<&Finding> = finding.consequences.iter().filter(|one| is_shown(visit, one)).collect();
 
     // A command names the first of its subjects, which the user may not see.
@@ -114,7 +114,7 @@ fn item(visit: &Visit, finding: &Finding) -> Markup {
     }
 }
 
-fn evidence(visit: &Visit, finding: &Finding) -> Markup {
+fn evidence(visit: &Visit, finding: &Finding) -> Html {
     let text = match &finding.subjects {
         Subjects::Connector(name) if !may_see_cause(visit, name) => {
             format!("connector {name} has failed: {HIDDEN_CAUSE}")

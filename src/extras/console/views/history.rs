@@ -5,7 +5,7 @@ use std::time::Duration;
 use kt_ops::records::path::Part;
 use kt_ops::records::search::Found;
 use kt_ops::records::{Decoder, Received, Record};
-use maud::{Markup, html};
+use maud::{Html, html};
 use tokio::time::{Instant, timeout_at};
 
 use super::record;
@@ -32,7 +32,7 @@ impl Decoder for OnlyKey {
 }
 
 struct Version {
-    heading: Markup,
+    heading: Html,
     name: String,
     /// Its start, and one byte more if it is longer.
     value: Option<Vec<u8>>,
@@ -58,7 +58,7 @@ impl Version {
             .and_then(|value| bytes::text(value, usize::MAX))
     }
 
-    fn after(&self, earlier: Option<&Self>) -> Markup {
+    fn after(&self, earlier: Option<&Self>) -> Html {
         match (earlier.and_then(Self::text).zip(self.text()), &self.value) {
             (Some((old, new)), _) => diff(&self.name, old, new)
                 .unwrap_or_else(|| html! { p.dim { "Nothing that is shown here has changed." } }),

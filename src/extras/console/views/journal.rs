@@ -5,7 +5,7 @@ use kt_ops::journal::{Entry, Journal, Recorded, RunningMoves, Status};
 use kt_ops::operations::Command;
 use kt_ops::plan::Outcome;
 use kt_ops::rows;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::page::{Failure, Page};
 use crate::parts::list::{self, Column};
@@ -60,7 +60,7 @@ async fn running_moves(visit: &Visit) -> Result<RunningMoves, Failure> {
     Ok(RunningMoves::read(&admin).await.unwrap_or_default())
 }
 
-fn status(entry: &Entry, running_moves: &RunningMoves) -> Markup {
+fn status(entry: &Entry, running_moves: &RunningMoves) -> Html {
     let tone = match entry.status {
         Status::Done if !running_moves.include(entry) => Tone::Good,
         Status::Done | Status::Unconfirmed => Tone::Warn,
@@ -74,7 +74,7 @@ struct Row {
     entry: Entry,
     count: usize,
     user: Option<String>,
-    status: Markup,
+    status: Html,
 }
 
 pub async fn list(visit: &Visit) -> Result<Page, Failure> {

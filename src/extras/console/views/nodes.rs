@@ -1,7 +1,7 @@
 //! The nodes of an embedded cluster: break them, and watch leaders and in-sync replicas change.
 
 use kt_ops::operations::Command;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -90,7 +90,7 @@ pub async fn page(visit: &Visit) -> Result<Page, Failure> {
         .every(500))
 }
 
-fn card(visit: &Visit, node: &Node, count: usize) -> Markup {
+fn card(visit: &Visit, node: &Node, count: usize) -> Html {
     let (id, is_isolated) = (node.node, node.is_isolated);
     let button = |verb: &str, class: &str, text: &str| {
         form::button(
@@ -119,7 +119,7 @@ fn card(visit: &Visit, node: &Node, count: usize) -> Markup {
     }
 }
 
-fn picture(visit: &Visit, nodes: &[Node], partitions: &[Partition]) -> Markup {
+fn picture(visit: &Visit, nodes: &[Node], partitions: &[Partition]) -> Html {
     if partitions.is_empty() {
         return parts::empty(
             "No partitions",

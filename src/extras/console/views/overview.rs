@@ -5,7 +5,7 @@ use kt_ops::lag::{Report, Verdict};
 use kt_ops::operations::Command;
 use kt_ops::status::report::as_json_with;
 use kt_ops::status::{self, Status};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{brokers, charts};
 use crate::page::{Failure, Page};
@@ -73,7 +73,7 @@ async fn whole_status(visit: &Visit) -> Result<Status, Failure> {
     })
 }
 
-fn behind(visit: &Visit, report: &Report) -> Markup {
+fn behind(visit: &Visit, report: &Report) -> Html {
     let mut groups = Vec::from_iter(
         report
             .groups

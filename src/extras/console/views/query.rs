@@ -10,7 +10,7 @@ use kt_ops::records::{Decoder, Received, Selection};
 use kt_ops::words::count;
 use kt_schemas::framing::{KEY_HEADER, VALUE_HEADER};
 use kt_sql::{Access, Answer, Heading, Options, Session};
-use maud::{Markup, html};
+use maud::{Html, html};
 use parking_lot::Mutex;
 
 use crate::page::{Failure, Page};
@@ -30,7 +30,7 @@ const EXAMPLE: &str = "select * from orders where _timestamp > now() - interval 
 #[derive(Debug, Default)]
 struct Found {
     headings: Vec<Heading>,
-    rows: Vec<Markup>,
+    rows: Vec<Html>,
     json: Vec<String>,
     has_more: bool,
     warnings: Vec<String>,
@@ -254,7 +254,7 @@ impl Found {
     }
 }
 
-fn table(found: &Found, took: Duration) -> Markup {
+fn table(found: &Found, took: Duration) -> Html {
     let headings =
         html! { @for heading in &found.headings { th.number[heading.is_number] scope="col" { (heading.name) } } };
     html! {

@@ -4,7 +4,7 @@ use kt_ops::operations::Command;
 use kt_ops::reassign::summary::Holdings;
 use kt_ops::reassign::survey;
 use kt_ops::{rows, words};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::change::moves::{self, Planned, Run};
 use crate::page::{Failure, Page};
@@ -58,7 +58,7 @@ pub async fn page(visit: &Visit) -> Result<Page, Failure> {
         .every(1000))
 }
 
-fn progress(visit: &Visit, run: &Run) -> Markup {
+fn progress(visit: &Visit, run: &Run) -> Html {
     let state = run.state.lock();
     let p = &state.progress;
     let share = if p.bytes > 0 {
@@ -127,7 +127,7 @@ pub async fn plan(visit: &Visit) -> Result<Page, Failure> {
     })
 }
 
-pub fn before_and_after(planned: &Planned) -> Markup {
+pub fn before_and_after(planned: &Planned) -> Html {
     let outline = &planned.outline;
     let brokers = &outline.brokers;
     let most = brokers

@@ -7,7 +7,7 @@ use axum::response::{IntoResponse, Response};
 use kt_ops::connect::stored::HideSecrets;
 use kt_ops::records::path::Part;
 use kt_ops::records::{Event, Reader, Received, Record, scan};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::records::json_line;
 use super::records::query::Query;
@@ -99,7 +99,7 @@ pub fn address(visit: &Visit, page: &str, raw: &Record<'_>) -> String {
     visit.url(page, &[]) + &params.query()
 }
 
-pub fn marks(raw: &Record<'_>) -> Markup {
+pub fn marks(raw: &Record<'_>) -> Html {
     html! {
         @if raw.is_aborted() { (parts::badge(Tone::Bad, "Aborted")) " " }
         @if raw.received.value.is_none() { (parts::badge(Tone::Warn, "Tombstone")) " " }
@@ -145,7 +145,7 @@ pub async fn page(visit: &Visit) -> Result<Page, Failure> {
 }
 
 /// A row of the list opens to this, too.
-fn body(visit: &Visit, raw: &Record<'_>, r: &Received<'_>) -> Markup {
+fn body(visit: &Visit, raw: &Record<'_>, r: &Received<'_>) -> Html {
     let headers = html! {
         @for (n, (name, value)) in r.headers.iter().enumerate() {
             @let text = value.and_then(|value| bytes::text(value, usize::MAX)).filter(|text| !text.is_empty());
@@ -175,7 +175,7 @@ fn body(visit: &Visit, raw: &Record<'_>, r: &Received<'_>) -> Markup {
     }
 }
 
-fn part(visit: &Visit, raw: &Record<'_>, r: &Received<'_>, which: Part) -> Markup {
+fn part(visit: &Visit, raw: &Record<'_>, r: &Received<'_>, which: Part) -> Html {
     let (title, name, sent, shown, decoded) = match which {
         Part::Key => ("Key", "key", raw.received.key, r.key, r.key_decoded),
         Part::Value => ("Value", "value", raw.received.value, r.value, r.value_decoded),
@@ -204,7 +204,7 @@ fn part(visit: &Visit, raw: &Record<'_>, r: &Received<'_>, which: Part) -> Marku
 
 /// With its version, if it is one of the topic's subject.
 #[cfg_attr(not(feature = "schemas"), allow(unused_variables))]
-fn schema(visit: &Visit, subject: &str, id: &str) -> Markup {
+fn schema(visit: &Visit, subject: &str, id: &str) -> Html {
     #[cfg(feature = "schemas")]
     if let Ok(Some(registry)) = visit.cluster.registry()
         && let Some(found) = kt_ops::subjects::version_of(&registry, subject, id)

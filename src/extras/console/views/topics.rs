@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use kt_ops::lag::Topic;
 use kt_ops::operations::Command;
 use kt_ops::topics::details;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::page::{Failure, Page};
 use crate::parts::list::{self, Column};
@@ -99,7 +99,7 @@ pub async fn page(visit: &Visit) -> Result<Page, Failure> {
         .every(if seen.status.is_some() { 2000 } else { 500 }))
 }
 
-fn cells(visit: &Visit, row: &Row<'_>) -> Markup {
+fn cells(visit: &Visit, row: &Row<'_>) -> Html {
     html! {
         th.wrap scope="row" { a href=(visit.topic_url(&row.topic.name)) { (&*row.topic.name) } }
         td {

@@ -13,7 +13,8 @@ const ABSENT: u64 = 0;
 
 /// Counts the keys whose last record differs between the two logs.
 pub(super) async fn count_differing(logs: &[Log<'_>; 2]) -> Result<usize> {
-    let mut pending_ranges = vec![0..=u64::MAX];
+    let all_hashes = 0..=u64::MAX;
+    let mut pending_ranges = vec![all_hashes];
     let mut total = 0;
 
     while let Some(key_hashes) = pending_ranges.pop() {

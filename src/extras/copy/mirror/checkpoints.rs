@@ -13,7 +13,6 @@
 //! A *flow* is the mirroring from one cluster to another, and a *remote* partition is the copy in the target.
 
 use std::collections::{HashMap, HashSet};
-use std::convert::Infallible;
 use std::ops::ControlFlow;
 
 use kt_client::admin::Admin;
@@ -118,12 +117,12 @@ impl<'a> Checkpoints<'a> {
     }
 
     /// Translates the offsets at the flow's intervals, and never returns. Errors become warnings.
-    pub async fn run(mut self) -> Infallible {
+    pub async fn run(mut self) -> ! {
         let flow = self.flow;
         let syncs_topic = match &flow.syncs {
             Some(topic) if !self.partitions.is_empty() => topic,
             // Without offset syncs or without partitions, there is nothing to translate.
-            _ => return std::future::pending().await,
+            _ => std::future::pending::<!>().await,
         };
 
         let mut checkpoint_timer = Due::new(flow.emit_checkpoints);

@@ -5,7 +5,6 @@
 //! such as `orders-0,orders-2`. A [`Share`] is that list, as the task uses it. It has nothing to do with share groups.
 
 use std::collections::BTreeSet;
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -84,7 +83,7 @@ pub async fn watch_work<'a>(
     config: &'a Properties,
     host: Host,
     found: &'a dyn Fn(Vec<String>),
-) -> super::Result<Infallible> {
+) -> super::Result<!> {
     let flow = &Flow::of_connector(role, config, host)?;
     if !flow.is_enabled {
         found(Vec::new());
@@ -98,20 +97,14 @@ pub async fn watch_work<'a>(
         std::future::pending().await
     };
     tokio::select! {
-        result = poll_items(role, flow, &source, &target, found) => Ok(result?),
+        Err(e) = poll_items(role, flow, &source, &target, found) => Err(e.into()),
         never = monitoring => never,
     }
 }
 
 /// Lists the items again and again, and passes each list to `found`. Only the first poll can fail. Later errors become
 /// warnings.
-async fn poll_items(
-    role: Role,
-    flow: &Flow,
-    source: &Admin,
-    target: &Admin,
-    found: &dyn Fn(Vec<String>),
-) -> Result<Infallible> {
+async fn poll_items(role: Role, flow: &Flow, source: &Admin, target: &Admin, found: &dyn Fn(Vec<String>)) -> Result<!> {
     // The source connector has two rhythms. Every poll counts the partitions of the known topics, but the names of the
     // topics are listed again only when `refresh_timer` is due.
     let poll_interval = match role {

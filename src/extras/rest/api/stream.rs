@@ -2,7 +2,6 @@
 //! records that have arrived together are written together.
 
 use std::borrow::Cow;
-use std::convert::Infallible;
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -83,7 +82,7 @@ pub async fn produce(call: Call<'_>, topic: &str, body: Body) -> Result<Response
     let reports = futures_util::stream::unfold(Some(stream), |stream| async move {
         let mut stream = stream?;
         Some(match stream.next().await.transpose()? {
-            Ok(reports) => (Ok::<_, Infallible>(reports), Some(stream)),
+            Ok(reports) => (Ok::<_, !>(reports), Some(stream)),
             Err(failure) => (Ok(format!("{}\r\n", json!(failure))), None),
         })
     });

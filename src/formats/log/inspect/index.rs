@@ -319,7 +319,7 @@ pub fn read_txn_index(path: &Path) -> Result<Vec<TxnIndexEntry>, InspectError> {
         Err(e) if e.kind() == std::io::ErrorKind::NotFound => return Ok(Vec::new()),
         Err(e) => return Err(InspectError::io(path, e)),
     };
-    let entries = bytes.chunks_exact(ABORTED_TXN).map(|entry| {
+    let entries = bytes.as_chunks::<ABORTED_TXN>().0.iter().map(|entry| {
         // The field has two bytes, but Kafka reads only the first.
         let version = i16::from(entry[0] as i8);
         if version > 0 {

@@ -20,7 +20,7 @@ const SCHEME: SignatureScheme = SignatureScheme::ECDSA_NISTP521_SHA512;
 
 /// Returns ring's algorithms, followed by these.
 pub(super) fn provider() -> CryptoProvider {
-    let mut provider = rustls::crypto::ring::default_provider();
+    let mut provider = super::ring_provider();
     // With TLS 1.2, servers only use a certificate whose curve the client offers for the key exchange.
     provider.kx_groups.push(&Group);
     provider.key_provider = &Keys;
@@ -45,7 +45,7 @@ static ADDED: [(SignatureScheme, Ecdsa); 5] = [
 ];
 
 fn of_ring() -> WebPkiSupportedAlgorithms {
-    rustls::crypto::ring::default_provider().signature_verification_algorithms
+    super::ring_provider().signature_verification_algorithms
 }
 
 static ALL: LazyLock<Vec<Algorithm>> = LazyLock::new(|| {

@@ -169,7 +169,7 @@ fn relax<'a>(bytes: &'a [u8], is_end_entity: bool, subject: Option<Name<'a>>) ->
 
     let encoded = kept.to_der()?;
     let mut copy = original.clone();
-    copy.signed.extensions = Some(AnyRef::from_der(&encoded)?).filter(|_| !kept.is_empty());
+    copy.signed.extensions = (!kept.is_empty()).then_some(AnyRef::from_der(&encoded)?);
     if is_end_entity && original.is_version_1() {
         copy.signed.version = Some(Version::V3);
     }

@@ -48,7 +48,7 @@ impl Direct<'_> {
                 .chain(0..next)
                 .find(|index| fields[*index].name == name);
             let index = named.or_else(|| fields.iter().position(|field| field.json_name == name))?;
-            let field = Some(&fields[index]).filter(|_| self.sorts || index >= next)?;
+            let field = (self.sorts || index >= next).then_some(&fields[index])?;
             if self.encoder.takes_null(field) || !json.takes("null") {
                 field.oneof.is_none_or(|oneof| !oneofs.contains(&oneof)).then_some(())?;
                 oneofs.extend(field.oneof);

@@ -63,10 +63,7 @@ pub fn read_duration(text: &str) -> Option<(i64, i32)> {
 /// Reads `2006-01-02T15:04:05.123Z`, or the same with `+01:00` for `Z`.
 pub fn read_timestamp(text: &str) -> Option<(i64, i32)> {
     let (day, time) = text.split_once('T')?;
-    let (time, offset) = match time.find(['Z', '+', '-']) {
-        Some(at) => time.split_at(at),
-        None => return None,
-    };
+    let (time, offset) = time.split_at(time.find(['Z', '+', '-'])?);
     let offset = match offset.split_at_checked(1)? {
         ("Z", "") => 0,
         (sign, offset) => {
@@ -83,7 +80,9 @@ pub fn read_timestamp(text: &str) -> Option<(i64, i32)> {
         return None;
     }
     let seconds = days * DAY + hour * 3600 + minute * 60 + second - offset;
-    Some((seconds, read_fraction(fraction)?)).filter(|_| TIMESTAMPS.contains(&seconds))
+    TIMESTAMPS
+        .contains(&seconds)
+        .then_some((seconds, read_fraction(fraction)?))
 }
 
 fn numbers<const N: usize>(text: &str, between: char) -> Option<[i64; N]> {

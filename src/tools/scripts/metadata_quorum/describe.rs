@@ -153,7 +153,7 @@ async fn replication(ui: &mut Ui, admin: &Admin, human_readable: bool) -> CliRes
         if ui.format() != Format::Kafka {
             sheet.push(vec![
                 json!(r.replica_id),
-                json!(Some(directory_id).filter(|_| !r.directory_id.is_nil())),
+                json!((!r.directory_id.is_nil()).then_some(directory_id)),
                 json!(r.log_end_offset),
                 json!(lag),
                 json!(r.last_fetch_timestamp),

@@ -7,7 +7,7 @@ use kt_client::admin::{ConfigEntry, ResourceType};
 use kt_ops::lag::Report;
 use kt_ops::operations::Command;
 use kt_ops::status::Status;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::cluster::Opened;
 use crate::page::{Failure, Page};
@@ -97,7 +97,7 @@ fn controller_page(visit: &Visit, status: &Status, id: i32) -> Page {
         .live()
 }
 
-fn log_dirs(status: &Status, id: i32) -> Markup {
+fn log_dirs(status: &Status, id: i32) -> Html {
     if super::disks(status, id).next().is_none() {
         return parts::note("The broker did not report its log directories.");
     }
@@ -133,7 +133,7 @@ async fn load_topics(cluster: &Opened, id: i32) -> Result<Vec<HostedTopic>, Fail
     Ok(topics)
 }
 
-async fn topics(visit: &Visit, report: &Report, id: i32) -> Markup {
+async fn topics(visit: &Visit, report: &Report, id: i32) -> Html {
     let load = async move |cluster: &Opened, _: &str| load_topics(cluster, id).await;
     let topics = visit
         .cluster
@@ -185,9 +185,9 @@ async fn load_configs(cluster: &Opened, id: &str) -> Result<Vec<ConfigEntry>, Fa
 }
 
 /// A broker's configs can name any topic or principal, so roles that are limited by name do not see them.
-async fn configs(visit: &Visit, id: i32) -> Markup {
+async fn configs(visit: &Visit, id: i32) -> Html {
     if !visit.rights.allow_everywhere(Right::Look) {
-        return Markup::default();
+        return Html::default();
     }
 
     let entries = visit

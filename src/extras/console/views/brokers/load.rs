@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use kt_ops::broker_load::{self, BrokerLoad, Load, SATURATED_BELOW};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::cluster::Opened;
 use crate::page::Failure;
@@ -12,7 +12,7 @@ use crate::parts::{self, Tone, known};
 use crate::visit::Visit;
 
 /// A heading, and how to show the metric.
-type Metric = (&'static str, fn(&Load) -> Markup);
+type Metric = (&'static str, fn(&Load) -> Html);
 
 const METRICS: [Metric; 8] = [
     ("Bytes in", |load| throughput(load.bytes_in_per_sec)),
@@ -29,19 +29,19 @@ const NOT_LIVE: &str = "Unavailable: this broker is down or fenced.";
 const ABOUT: &str = "Rates are one-minute averages, without replication. Fetch latency includes the wait for new records. \
                      ISR shrinks are counted since the broker started.";
 
-fn throughput(bytes_per_sec: Option<f64>) -> Markup {
+fn throughput(bytes_per_sec: Option<f64>) -> Html {
     known(bytes_per_sec.map(|bytes| kt_ops::words::size(bytes.round() as i64) + "/s"))
 }
 
-fn latency(ms: Option<f64>) -> Markup {
+fn latency(ms: Option<f64>) -> Html {
     known(ms.map(|ms| parts::digits(ms.round() as i64) + " ms"))
 }
 
-fn idle(share: Option<f64>) -> Markup {
+fn idle(share: Option<f64>) -> Html {
     known(share.map(|share| html! { span.alarming[share < SATURATED_BELOW] { (format!("{:.0}%", share * 100.0)) } }))
 }
 
-fn heap(load: &Load) -> Markup {
+fn heap(load: &Load) -> Html {
     html! {
         (parts::size(load.heap_used_bytes))
         @if load.heap_max_bytes.is_some() { small { " of " (parts::size(load.heap_max_bytes)) } }
@@ -66,16 +66,16 @@ pub fn known_so_far(visit: &Visit) -> Option<Arc<Result<Vec<BrokerLoad>, Failure
     visit.cluster.broker_parts.loads.peek(visit, "", read)
 }
 
-async fn section(visit: &Visit, show: impl FnOnce(&Vec<BrokerLoad>) -> Markup) -> Markup {
+async fn section(visit: &Visit, show: impl FnOnce(&Vec<BrokerLoad>) -> Html) -> Html {
     if !is_configured(visit) {
-        return Markup::default();
+        return Html::default();
     }
 
     let loads = visit.cluster.broker_parts.loads.get(visit, "", read).await;
     parts::section("Load", html! { (parts::loaded(&loads, show)) p.hint { (ABOUT) } })
 }
 
-fn cells(loads: &[BrokerLoad], id: i32) -> Markup {
+fn cells(loads: &[BrokerLoad], id: i32) -> Html {
     html! {
         @match loads.iter().find(|load| load.broker == id).map(|load| &load.load) {
             Some(Ok(load)) => { @for (_, show) in METRICS { td.number { (show(load)) } } }
@@ -86,7 +86,7 @@ fn cells(loads: &[BrokerLoad], id: i32) -> Markup {
 }
 
 /// The brokers that are `down` have no metrics, but keep their rows.
-pub async fn of_all(visit: &Visit, down: Vec<i32>) -> Markup {
+pub async fn of_all(visit: &Visit, down: Vec<i32>) -> Html {
     let headings = html! {
         th scope="col" { "Id" }
         @for (name, _) in METRICS { th.number scope="col" { (name) } }
@@ -104,7 +104,7 @@ pub async fn of_all(visit: &Visit, down: Vec<i32>) -> Markup {
     .await
 }
 
-pub async fn of_broker(visit: &Visit, id: i32) -> Markup {
+pub async fn of_broker(visit: &Visit, id: i32) -> Html {
     section(visit, |loads| match loads.iter().find(|load| load.broker == id).map(|load| &load.load) {
         None => parts::note(NOT_LIVE),
         Some(Err(e)) => parts::note(format!("Unavailable: {e}")),

@@ -12,7 +12,7 @@ use kt_ops::lag::Report;
 use kt_ops::operations::Command;
 use kt_ops::status::Status;
 use kt_ops::status::disks::Disk;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::cache::Cache;
 use crate::page::{Failure, Page};
@@ -69,7 +69,7 @@ pub async fn list(visit: &Visit) -> Result<Page, Failure> {
         .live())
 }
 
-fn state(status: &Status, id: i32) -> Markup {
+fn state(status: &Status, id: i32) -> Html {
     html! {
         @if !status.brokers.iter().any(|broker| broker.id == id) { (badge(Tone::Bad, "Down")) }
         @else if status.silent_brokers.iter().any(|(node, _)| node.id == id) { (badge(Tone::Bad, "Silent")) }
@@ -85,7 +85,7 @@ fn is_dedicated_controller(status: &Status, id: i32) -> bool {
     status.evidence.controllers.contains(&id) && !is_broker
 }
 
-fn controller_state(status: &Status, id: i32) -> Markup {
+fn controller_state(status: &Status, id: i32) -> Html {
     match &status.quorum {
         Quorum::Led { silent, .. } if silent.contains(&id) => badge(Tone::Bad, "Down"),
         Quorum::Led { leader, .. } if *leader == id => badge(Tone::Good, "Active"),
@@ -93,7 +93,7 @@ fn controller_state(status: &Status, id: i32) -> Markup {
     }
 }
 
-fn dedicated_controllers(visit: &Visit, status: &Status) -> Markup {
+fn dedicated_controllers(visit: &Visit, status: &Status) -> Html {
     let mut ids = status.evidence.controllers.clone();
     ids.retain(|id| is_dedicated_controller(status, *id));
     ids.sort_unstable();
@@ -113,11 +113,11 @@ fn disks(status: &Status, id: i32) -> impl Iterator<Item = &Disk> {
     status.disks.all.iter().filter(move |disk| disk.broker == id)
 }
 
-fn data_size(status: &Status, id: i32) -> Markup {
+fn data_size(status: &Status, id: i32) -> Html {
     size(disks(status, id).map(|disk| disk.used_bytes).reduce(|a, b| a + b))
 }
 
-fn disk_usage(disk: &Disk) -> Markup {
+fn disk_usage(disk: &Disk) -> Html {
     html! {
         @match disk.percent_full() {
             _ if disk.is_offline => (badge(Tone::Bad, "Offline")),
@@ -154,7 +154,7 @@ fn leader_counts(status: &Status, report: &Report) -> BTreeMap<i32, usize> {
     counts
 }
 
-pub fn table(visit: &Visit, status: &Status, report: &Report) -> Markup {
+pub fn table(visit: &Visit, status: &Status, report: &Report) -> Html {
     let rows = html! {
         @for (id, leaders) in leader_counts(status, report) {
             @let broker = status.brokers.iter().find(|broker| broker.id == id);

@@ -5,7 +5,7 @@ use axum::response::Response;
 use kt_client::admin::{Admin, IsolationLevel, OffsetInfo, OffsetSpec};
 use kt_formats::TopicPartition;
 use kt_ops::time::short_duration;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::query::Query;
 use crate::page::Failure;
@@ -106,7 +106,7 @@ pub async fn fragment(visit: &Visit) -> Result<Response, Failure> {
     Ok(layout::html(StatusCode::OK, picture(&edges, &counts, width)))
 }
 
-fn picture(edges: &[i64], counts: &[i64], width: i64) -> Markup {
+fn picture(edges: &[i64], counts: &[i64], width: i64) -> Html {
     let (top, total) = (
         counts.iter().copied().fold(1, i64::max),
         parts::digits(counts.iter().sum()),

@@ -12,7 +12,7 @@ use std::cell::Cell;
 
 use kt_ops::records::search::{Found, Order};
 use kt_ops::records::{Gap, Received, Record, Selection};
-use maud::{Markup, html};
+use maud::{Html, html};
 use tokio::sync::OwnedSemaphorePermit;
 
 use crate::cluster::QUESTION_LIMIT;
@@ -65,7 +65,7 @@ const NARROWING: [(&str, &str); 11] = [
     ("column", "column"),
 ];
 
-fn search_form(visit: &Visit, is_open: bool) -> Markup {
+fn search_form(visit: &Visit, is_open: bool) -> Html {
     let orders = [("newest", "Newest first"), ("oldest", "Oldest first"), ("live", "Live")];
     let formats = decoders::FORMATS.map(|(name, text, _)| (name, text));
     html! {
@@ -105,7 +105,7 @@ fn search_form(visit: &Visit, is_open: bool) -> Markup {
     }
 }
 
-fn results(visit: &Visit, query: &Query) -> Markup {
+fn results(visit: &Visit, query: &Query) -> Html {
     let mut headings = vec!["Time (UTC)", "#Partition", "#Offset", "Key"];
     headings.extend(visit.params.all("column").chain(["Value"]));
     let events = visit

@@ -1,7 +1,6 @@
 //! Records on their way to the browser, as server-sent events.
 
 use std::collections::BTreeSet;
-use std::convert::Infallible;
 use std::time::Duration;
 
 use axum::response::{IntoResponse, Response, Sse, sse};
@@ -93,7 +92,7 @@ pub fn events(visit: &Visit) -> Response {
         (update.error, update.done) = (end.err().map(|failure| failure.text), true);
         send(&out, &mut update).await;
     });
-    let event = |update: Update| Ok::<_, Infallible>(sse::Event::default().data(serde_json::json!(update).to_string()));
+    let event = |update: Update| Ok::<_, !>(sse::Event::default().data(serde_json::json!(update).to_string()));
     Sse::new(received(updates).map(event)).into_response()
 }
 

@@ -56,7 +56,7 @@ pub(super) async fn tail(
 }
 
 /// A consumer retries a broker that is down without a word, which looks the same as a quiet topic.
-async fn probe(admin: &Admin, leaders: &RefCell<Leaders>) -> std::convert::Infallible {
+async fn probe(admin: &Admin, leaders: &RefCell<Leaders>) -> ! {
     loop {
         sleep(PROBE_INTERVAL).await;
 

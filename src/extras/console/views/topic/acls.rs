@@ -2,7 +2,7 @@
 
 use kt_client::admin::{AclBinding, AclBindingFilter, AclResourceType, PatternType, ResourcePattern};
 use kt_formats::wire::ErrorCode;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::cluster::Opened;
 use crate::page::Failure;
@@ -32,9 +32,9 @@ async fn load(cluster: &Opened, topic: &str) -> Result<Option<Vec<AclBinding>>, 
     Ok(Some(acls))
 }
 
-pub async fn section(visit: &Visit, topic: &str) -> Markup {
+pub async fn section(visit: &Visit, topic: &str) -> Html {
     if !visit.may_open("acls") {
-        return Markup::default();
+        return Html::default();
     }
 
     let acls = visit.cluster.topic_parts.acls.get(visit, topic, load).await;

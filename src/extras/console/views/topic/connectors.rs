@@ -2,7 +2,7 @@
 
 use kt_java::regex::JavaRegex;
 use kt_ops::connect::{self, status::State};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::cluster::Opened;
 use crate::page::Failure;
@@ -63,9 +63,9 @@ fn load(cluster: &Opened) -> Result<Vec<Usage>, connect::Error> {
     Ok(usages)
 }
 
-pub async fn section(visit: &Visit, topic: &str) -> Markup {
+pub async fn section(visit: &Visit, topic: &str) -> Html {
     if !visit.cluster.given.connect.props.contains_key(connect::URL) {
-        return Markup::default();
+        return Html::default();
     }
 
     // A worker's error can name a connector that the user may not see.
@@ -80,7 +80,7 @@ pub async fn section(visit: &Visit, topic: &str) -> Markup {
     )
 }
 
-fn table(visit: &Visit, usages: &[Usage], topic: &str) -> Markup {
+fn table(visit: &Visit, usages: &[Usage], topic: &str) -> Html {
     let is_shown = |usage: &&Usage| usage.includes(topic) && visit.rights.allow(Right::Look, &usage.connector);
     let shown: Vec<_> = usages.iter().filter(is_shown).collect();
 

@@ -14,7 +14,7 @@ use kt_ops::operations::Command;
 use kt_ops::rows;
 use kt_ops::topics::description::Topic;
 use kt_ops::topics::details;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::cache::Cache;
 use crate::page::{Failure, Page, reason};
@@ -34,7 +34,7 @@ pub struct Caches {
 }
 
 /// Links between a topic's own pages.
-pub fn tabs(visit: &Visit, topic: &str, current: &str) -> Markup {
+pub fn tabs(visit: &Visit, topic: &str, current: &str) -> Html {
     let all = [
         ("topic", "Details"),
         ("records", "Records"),
@@ -72,7 +72,7 @@ pub async fn page(visit: &Visit, tab: Tab) -> Result<Page, Failure> {
     let watch = &visit.cluster.watch;
     let seen = watch.seen(&visit.rights, |seen| seen.round.is_some()).await;
     let (page, content) = match tab {
-        _ if visit.wants_json() => ("topic", Markup::default()),
+        _ if visit.wants_json() => ("topic", Html::default()),
         Tab::Details => ("topic", details(visit, &topic, &seen)),
         Tab::Partitions => {
             let watched = seen.whole().and_then(|report| report.topic(name));
@@ -122,7 +122,7 @@ pub async fn page(visit: &Visit, tab: Tab) -> Result<Page, Failure> {
         .live())
 }
 
-fn details(visit: &Visit, topic: &Topic, seen: &Seen) -> Markup {
+fn details(visit: &Visit, topic: &Topic, seen: &Seen) -> Html {
     let name = &topic.description.name;
     let all = &topic.description.partitions;
 
@@ -153,7 +153,7 @@ fn details(visit: &Visit, topic: &Topic, seen: &Seen) -> Markup {
     }
 }
 
-fn partitions(visit: &Visit, topic: &Topic, watched: Option<&lag::Topic>) -> Markup {
+fn partitions(visit: &Visit, topic: &Topic, watched: Option<&lag::Topic>) -> Html {
     let (name, all) = (&topic.description.name, &topic.description.partitions);
     let ids = |nodes: &[NodeInfo]| Vec::from_iter(nodes.iter().map(|node| node.id));
     let brokers = Vec::from_iter(BTreeSet::from_iter(all.iter().flat_map(|p| ids(&p.replicas))));
@@ -182,11 +182,11 @@ fn partitions(visit: &Visit, topic: &Topic, watched: Option<&lag::Topic>) -> Mar
     html! { (parts::table_with("Partitions", headings, rows)) (links) }
 }
 
-fn config_table(topic: &Topic) -> Markup {
+fn config_table(topic: &Topic) -> Html {
     html! { @if !topic.configs.is_empty() { (section("Configs", configs::table("Configs", &topic.configs))) } }
 }
 
-async fn clients(visit: &Visit, topic: &str) -> Markup {
+async fn clients(visit: &Visit, topic: &str) -> Html {
     let (producers, connectors, acls) = tokio::join!(
         producers::section(visit, topic),
         connectors::section(visit, topic),
@@ -196,7 +196,7 @@ async fn clients(visit: &Visit, topic: &str) -> Markup {
     html! { (producers) (connectors) (acls) }
 }
 
-fn retention(topic: &Topic) -> Option<Markup> {
+fn retention(topic: &Topic) -> Option<Html> {
     let value = |name| kt_ops::configs::setting(&topic.configs, name);
 
     // The limits apply only with the policy `delete`.
@@ -214,7 +214,7 @@ fn retention(topic: &Topic) -> Option<Markup> {
     })
 }
 
-fn consumers(visit: &Visit, report: &Report, topic: &str) -> Markup {
+fn consumers(visit: &Visit, report: &Report, topic: &str) -> Html {
     const MAX_GROUPS: usize = 100;
     let reads = |group: &&lag::Group| {
         let assigned = group.members.iter().flat_map(|member| &member.assignment);

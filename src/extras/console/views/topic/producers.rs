@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::cluster::Opened;
 use crate::page::{Failure, reason};
@@ -69,12 +69,12 @@ async fn load(cluster: &Opened, topic: &str) -> Result<Producers, Failure> {
     })
 }
 
-pub async fn section(visit: &Visit, topic: &str) -> Markup {
+pub async fn section(visit: &Visit, topic: &str) -> Html {
     let producers = visit.cluster.topic_parts.producers.get(visit, topic, load).await;
     parts::section("Active producers", parts::loaded(&producers, table))
 }
 
-fn table(producers: &Producers) -> Markup {
+fn table(producers: &Producers) -> Html {
     if producers.total == 0 {
         return parts::note("None. Brokers track only idempotent and transactional producers.");
     }

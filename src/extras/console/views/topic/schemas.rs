@@ -1,7 +1,7 @@
 //! The latest schemas of a topic's keys and values.
 
 use kt_schemas::client::{ClientError, Version};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::cluster::Opened;
 use crate::page::Failure;
@@ -22,9 +22,9 @@ async fn load(cluster: &Opened, topic: &str) -> Result<Vec<Version>, Failure> {
 }
 
 /// Whoever may look at a topic may look at its subjects.
-pub async fn section(visit: &Visit, topic: &str) -> Markup {
+pub async fn section(visit: &Visit, topic: &str) -> Html {
     if !visit.cluster.given.connect.props.contains_key("schema.registry.url") {
-        return Markup::default();
+        return Html::default();
     }
 
     let versions = visit.cluster.topic_parts.schemas.get(visit, topic, load).await;

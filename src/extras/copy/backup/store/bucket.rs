@@ -132,7 +132,7 @@ impl Bucket {
         let (cloud, prefix) = parse_url(url)?;
 
         // Installing the TLS provider only fails if the process already has one.
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        let _ = kt_formats::wire::tls::ring_provider().install_default();
         let retry = RetryConfig {
             retry_timeout: RETRY_TIMEOUT,
             max_retries: usize::MAX,
