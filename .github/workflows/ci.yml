@@ -21,24 +21,24 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       # A newer Rust has new warnings, which would fail changes that did not cause them.
-      - run: rustup toolchain install 1.95.0 --profile default && rustup default 1.95.0
+      - run: rustup toolchain install 1.100.1 --profile default && rustup default 1.100.1
       - uses: Swatinem/rust-cache@v2
         with:
           key: ${{ matrix.part }}
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           cache: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 20
+          node-version: 26
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.11"
+          python-version: "3.15"
       - run: .ci/run ${{ matrix.part }}
 
   # Apart from .ci/run, because a new advisory is not caused by the change that it meets.
@@ -62,13 +62,13 @@ jobs:
     steps:
       - run: git config --global core.autocrlf false
       - uses: actions/checkout@v5
-      - run: rustup toolchain install 1.95.0 --profile minimal && rustup default 1.95.0
+      - run: rustup toolchain install 1.100.1 --profile minimal && rustup default 1.100.1
       - uses: Swatinem/rust-cache@v2
       - run: cargo build --locked
       - run: KT_BINARY="$PWD/target/debug/kt" tests/platforms/run
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.11"
+          python-version: "3.15"
       - name: The examples of the Python kit
         run: |
           pip install './src/testing/python[test]'

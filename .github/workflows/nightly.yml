@@ -22,18 +22,18 @@ jobs:
       KT_NIGHTLY: "1"
     steps:
       - uses: actions/checkout@v5
-      - run: rustup toolchain install 1.95.0 --profile default && rustup default 1.95.0
+      - run: rustup toolchain install 1.100.1 --profile default && rustup default 1.100.1
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
       - run: ${{ matrix.command }}
 
   compat:
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     env:
-      RUSTUP_TOOLCHAIN: 1.95.0
+      RUSTUP_TOOLCHAIN: 1.100.1
       KT_COMPAT_JOBS: "4"
     steps:
       - uses: actions/checkout@v5
@@ -41,17 +41,17 @@ jobs:
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           cache: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 20
+          node-version: 26
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.11"
+          python-version: "3.15"
       - run: .ci/install jq libssl-dev zlib1g-dev
       - run: cargo build --locked --release
       - run: tests/compat/run all
@@ -60,7 +60,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     env:
-      RUSTUP_TOOLCHAIN: 1.95.0
+      RUSTUP_TOOLCHAIN: 1.100.1
     steps:
       - uses: actions/checkout@v5
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
@@ -69,7 +69,7 @@ jobs:
           shared-key: x86_64-linux
       - uses: actions/setup-node@v5
         with:
-          node-version: 20
+          node-version: 26
       - run: .ci/install busybox-static bash-static
       - run: python3 src/support/dist/binaries.py x86_64-linux
       - run: KT_BINARY=target/binaries/x86_64-linux/kt target/dist-tools/bin/python src/support/dist/test_release.py

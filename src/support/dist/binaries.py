@@ -12,8 +12,8 @@ ROOT = Path(__file__).resolve().parents[3]
 TARGET = Path(os.environ.get("CARGO_TARGET_DIR", ROOT / "target"))
 TOOLS = (TARGET / "dist-tools").resolve()
 OLDEST_MACOS = "13.0"
-# Rust 1.93 brings musl 1.2.5.
-FIRST_RUST_WITH_RELR = 93
+# Packed relocations (RELR) take a fiftieth of the 3 MB that each start would read.
+PACK_RELOCATIONS = "-Clink-arg=--pack-dyn-relocs=relr"
 # The frameworks that kt uses, for the time zone and the trusted certificates, and the crates that declare their symbols.
 FRAMEWORKS = {"CoreFoundation": "core-foundation-sys", "Security": "security-framework-sys"}
 
@@ -94,7 +94,7 @@ def install_tools() -> None:
     """Zig contains a C compiler, and the headers of musl and of macOS's C library."""
     subprocess.run([sys.executable, "-m", "venv", TOOLS], check=True)
     pip = [f"{TOOLS}/bin/python", "-m", "pip", "install", "--quiet", "--disable-pip-version-check"]
-    subprocess.run([*pip, "ziglang==0.17.1", "cargo-zigbuild==0.24.1", "wheel==0.48.0", "pyyaml==6.0.3"], check=True)
+    subprocess.run([*pip, "ziglang==0.17.1", "cargo-zigbuild==0.25.1", "wheel==0.48.0", "pyyaml==6.0.5"], check=True)
 
 
 def cargo_variable(platform: Platform, name: str) -> str:
@@ -159,7 +159,7 @@ exports:
 
 
 def for_macos(platform: Platform) -> dict[str, str]:
-    # librdkafka 2.12 includes this header also if it is built without curl.
+    # librdkafka includes this header also if it is built without curl.
     header = TOOLS / "include/curl/curl.h"
     header.parent.mkdir(parents=True, exist_ok=True)
     header.touch()
@@ -181,14 +181,6 @@ def for_windows(platform: Platform) -> dict[str, str]:
     }
 
 
-def linux_link_options() -> list[str]:
-    """Packed relocations (RELR) take a fiftieth of the 3 MB that each start would read. The musl of older toolchains
-    cannot apply them, and its programs would crash."""
-    version = subprocess.check_output(["rustc", "--version"], cwd=ROOT, text=True).split()[1]
-    minor = int(version.split(".")[1])
-    return ["-Clink-arg=--pack-dyn-relocs=relr"] if minor >= FIRST_RUST_WITH_RELR else []
-
-
 def compile_binary(build: Build) -> Path:
     """Returns a copy of the binary, because both variants are built in one place."""
     platform, profile = build.platform, os.environ.get("KT_DIST_PROFILE", "shipped")
@@ -196,7 +188,7 @@ def compile_binary(build: Build) -> Path:
     match platform.system:
         case "linux":
             command, variables = "rustc", for_linux(platform)
-            for_binary_alone = ["--", *linux_link_options(), *cpp_runtime(platform, variables["CXX"])]
+            for_binary_alone = ["--", PACK_RELOCATIONS, *cpp_runtime(platform, variables["CXX"])]
         case "macos":
             command, variables = "zigbuild", for_macos(platform)
         case _:

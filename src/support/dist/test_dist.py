@@ -31,16 +31,16 @@ PROJECT = """
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>shop</groupId><artifactId>shop</artifactId><version>1</version>
-  <properties><maven.compiler.release>17</maven.compiler.release></properties>
+  <properties><maven.compiler.release>25</maven.compiler.release></properties>
   <dependencies>
     <dependency><groupId>kt</groupId><artifactId>kt-junit</artifactId><version>VERSION</version></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><version>5.12.2</version></dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId><version>3.9.2</version></dependency>
   </dependencies>
   <build><plugins>
-    <plugin><artifactId>maven-compiler-plugin</artifactId><version>3.14.1</version></plugin>
+    <plugin><artifactId>maven-compiler-plugin</artifactId><version>3.16.0</version></plugin>
     <plugin>
-      <artifactId>maven-surefire-plugin</artifactId><version>3.5.4</version>
+      <artifactId>maven-surefire-plugin</artifactId><version>3.6.1</version>
       <configuration><argLine>-Duser.home=${user.home}</argLine></configuration>
     </plugin>
   </plugins></build>

@@ -12,10 +12,11 @@
   </licenses>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
   </properties>
 
+  <!-- One jar serves JUnit 5 and 6, and Spring Boot 3 and 4, so it is compiled against the older of each. -->
   <dependencies>
     <dependency>
       <groupId>org.junit.jupiter</groupId>
@@ -90,7 +91,7 @@
     <plugins>
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.14.1</version>
+        <version>3.16.0</version>
         <configuration>
           <compilerArgs>
             <!-- The JVM's own way to join strings costs the first test 30 ms. -->
@@ -101,7 +102,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>
-        <version>3.4.2</version>
+        <version>3.5.1</version>
         <configuration>
           <archive>
             <!-- Releases contain the program, in src/main/resources/bin. The first test must not wait for its inflation. -->
@@ -111,7 +112,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.5.4</version>
+        <version>3.6.1</version>
       </plugin>
     </plugins>
   </build>

@@ -1,6 +1,6 @@
 #!/bin/bash
 # run.sh HOST:PORT [REGEX]: tests Kafka's own Java clients: producers, consumers, share consumers, Admin, Kafka Streams.
-# Needs Java 17 and Maven.
+# Needs Java 25 and Maven.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 kafka=$here/../../kafka/kafka

@@ -1,6 +1,6 @@
 module compat/kafka-go
 
-go 1.26
+go 1.27.0
 
 require (
 	compat/check v0.0.0

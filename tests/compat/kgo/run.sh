@@ -3,7 +3,7 @@
 #   run.sh HOST:PORT [REGEX of tests]
 # KGO_TEST_SCRAM_SEEDS and KGO_TEST_SCRAM=user:password name another listener and add the two SCRAM tests.
 set -u
-version=1.22.2
+version=1.22.6
 broker=${1:?HOST:PORT}
 cache=${KT_COMPAT_DIR:-$HOME/.cache/kt-compat}/kgo-$version
 if [ ! -x "$cache/kgo.test" ]; then

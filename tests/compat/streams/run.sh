@@ -1,5 +1,5 @@
 #!/bin/bash
-# run.sh HOST:PORT [REGEX]: Apache Kafka's own integration tests of Streams, or the classes that match. Needs Java 17 and Maven.
+# run.sh HOST:PORT [REGEX]: Apache Kafka's own integration tests of Streams, or the classes that match. Needs Java 25 and Maven.
 #
 # Each class starts a cluster of its own, so the address is not used. That is `$KT broker`, or Kafka's if KT is not set.
 # KT_COMPAT_JOBS classes run at a time (default: 2). Their logs stay in the cache.

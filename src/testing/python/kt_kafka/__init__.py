@@ -1,7 +1,5 @@
 """A Kafka in every test. `plugin` has the pytest fixtures; `Kafka` works with any test runner."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """The `kt broker --shared` process that keeps a broker running, and the environment of all `kt` processes."""
 
-from __future__ import annotations
-
 import atexit
 import json
 import os

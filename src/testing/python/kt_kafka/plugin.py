@@ -1,7 +1,5 @@
 """The pytest fixture `kafka`, fixtures with other options, and the broker's log in the report of a failed test."""
 
-from __future__ import annotations
-
 from collections.abc import Generator, Iterator
 from typing import Any
 
