@@ -9,4 +9,4 @@ cp -R "$FIXTURES/log-directory/data" data
     zero "$(orders 340)" 4096 4096
     mkdir lost+found
 )
-kt topics create recovered
+kt topics create recovered --config retention.ms=-1
