@@ -38,7 +38,9 @@ fn cluster() -> ClientConfig {
 fn sender(way: &str) -> Sender {
     let mut config = cluster();
     match way {
-        "transactional" => config.set("transactional.id", "billing"),
+        "transactional" => config
+            .set("transactional.id", "billing")
+            .set("metadata.recovery.strategy", crate::support::rdkafka::NO_REBOOTSTRAP),
         "ignores-errors" => config.set("retries", "0"),
         "acks-1" => config.set("acks", "1"),
         _ => config.set("enable.idempotence", "true"),

@@ -90,6 +90,7 @@ fn copier() {
     let producer: Copier = config(bootstrap)
         .set("transactional.id", format!("copier-{number}"))
         .set("transaction.timeout.ms", "10000")
+        .set("metadata.recovery.strategy", crate::support::rdkafka::NO_REBOOTSTRAP)
         .set("linger.ms", "1")
         .create()
         .expect("a producer");

@@ -40,6 +40,7 @@ fn producer(bootstrap: &str) -> TxnProducer {
         .set("transactional.id", "teller")
         .set("linger.ms", "0")
         .set("transaction.timeout.ms", "60000")
+        .set("metadata.recovery.strategy", client::NO_REBOOTSTRAP)
         .set("reconnect.backoff.max.ms", "100")
         .create()
         .expect("a producer");

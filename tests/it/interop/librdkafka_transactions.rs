@@ -29,6 +29,7 @@ pub fn producer(bootstrap: &str, id: &str, more: &[(&str, &str)]) -> TxnProducer
     config
         .set("bootstrap.servers", bootstrap)
         .set("transactional.id", id)
+        .set("metadata.recovery.strategy", crate::support::rdkafka::NO_REBOOTSTRAP)
         .set("linger.ms", "0");
     for (key, value) in more {
         config.set(*key, *value);

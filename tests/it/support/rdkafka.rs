@@ -14,6 +14,10 @@ use rdkafka::producer::{BaseProducer, BaseRecord, Producer};
 /// The time limit for every operation of librdkafka. Only a failing test reaches it.
 pub const LIMIT: Duration = Duration::from_secs(60);
 
+/// For the `metadata.recovery.strategy` of a producer that sends offsets while brokers are killed. If librdkafka 2.16
+/// bootstraps again, it cannot end the thread of the group's coordinator, and `send_offsets_to_transaction` never returns.
+pub const NO_REBOOTSTRAP: &str = "none";
+
 fn config(bootstrap: &str) -> ClientConfig {
     let mut config = ClientConfig::new();
     config.set("bootstrap.servers", bootstrap);
