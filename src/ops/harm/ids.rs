@@ -86,7 +86,7 @@ harms! {
     DUPLICATE_RECORDS = "duplicate-records":
         "copying records that an earlier run has probably written already";
     REVIVED_KEYS = "revived-keys":
-        "restoring keys whose deletion the backup has missed";
+        "restoring or copying keys without the tombstones that have deleted them";
     OPEN_TOPIC = "open-topic":
         "a restored or copied topic that more users can use than its source";
     UNENCRYPTED_COPY = "unencrypted-copy":

@@ -154,3 +154,17 @@ fn an_exclusion_that_matches_only_a_part_of_a_name_is_refused() {
     }
     user.succeed(&backup("orders"));
 }
+
+#[test]
+fn a_filter_brings_no_deleted_key_back() {
+    let (user, _broker) = User::with_broker("--topic t:1:1:cleanup.policy=compact");
+    user.succeed(r#"printf 'x:{"a":1}\ny:{"a":2}\nz:{"a":3}\ny:\n' | kt produce t -K : --null ''"#);
+    let copy = |name: &str| format!("kt copy --to {} t --rename {name}", user.servers);
+
+    user.fail(&format!("{} --filter '.a > 1'", copy("new")), "--accept revived-keys");
+    user.fail("kt backup create b --filter 'value.a>1'", "--accept revived-keys");
+    user.succeed(&format!("{} --filter '.a > 2'", copy("few")));
+
+    user.succeed(&format!("{} --filter '. == null or (.a > 1)'", copy("new")));
+    assert_eq!(user.succeed("kt consume new --latest -f %k"), "z");
+}

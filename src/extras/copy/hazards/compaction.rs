@@ -4,7 +4,9 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use std::hash::{BuildHasher, RandomState};
 
 use kt_client::wording::list;
+use kt_formats::check::Truth;
 use kt_ops::harm::{Harm, HarmId};
+use kt_ops::records::Record;
 
 use crate::accounting::ranges::Ranges;
 use crate::cluster::{self, configs::CLEANUP_POLICY};
@@ -29,6 +31,7 @@ pub(super) async fn check(
     }
 
     check_partition_counts(read_plan, target)?;
+    check_filtered_tombstones(read_plan, |topic| target.cleanups[topic].is_compacted).await?;
     check_missed_tombstones(read_plan)
 }
 
@@ -129,6 +132,54 @@ fn check_partition_counts(read_plan: &ReadPlan, target: &cluster::Prepared) -> R
                 ),
                 "copy to a new topic with --rename, or import an export, which places the records by their keys",
             ))?;
+        }
+    }
+    Ok(())
+}
+
+/// Refuses filters that select a value of a compacted topic, but not the tombstone that has deleted it. Copying all
+/// tombstones instead would disclose the keys that the filters leave out.
+pub(super) async fn check_filtered_tombstones(read_plan: &ReadPlan, is_compacted: impl Fn(usize) -> bool) -> Result {
+    let options = &read_plan.options;
+    if options.selection.filters.is_empty() || !options.checks(HarmId::REVIVED_KEYS) {
+        return Ok(());
+    }
+
+    for range in &read_plan.to_read.ranges {
+        if !is_compacted(range.partition.topic) {
+            continue;
+        }
+        let partition = range.partition.named(&read_plan.topics);
+
+        // For each key with a copied value, whether the source has deleted it since.
+        let mut is_deleted = HashMap::new();
+        let hasher = RandomState::new();
+        read_plan
+            .visit_unfiltered(std::slice::from_ref(range), |_, record| {
+                let Some(key) = record.key.map(|key| hasher.hash_one(key)) else {
+                    return;
+                };
+                let passes = Record::of(&partition, record, |record| {
+                    options.selection.evaluate(&record.received)
+                });
+
+                if passes == Truth::Yes {
+                    is_deleted.insert(key, false);
+                } else if record.value.is_none() {
+                    is_deleted.entry(key).and_modify(|is_deleted| *is_deleted = true);
+                }
+            })
+            .await?;
+
+        if is_deleted.into_values().any(|is_deleted| is_deleted) {
+            return options.permit(Harm::new(
+                HarmId::REVIVED_KEYS,
+                format!(
+                    "--filter selects values of the compacted partition {partition} but not their tombstones, so \
+                     deleted keys would come back"
+                ),
+                "let the filter select tombstones too, as in --filter '. == null or (CONDITION)'",
+            ));
         }
     }
     Ok(())

@@ -52,6 +52,7 @@ pub(crate) async fn of_backup(
     notify: &dyn Fn(&str),
 ) -> Result<Vec<String>> {
     groups::drop_if_outputs_are_cut(read_plan, notify).await?;
+    compaction::check_filtered_tombstones(read_plan, |topic| read_plan.facts[topic].tombstone_ms().is_some()).await?;
 
     let mut losses = Pruned::losses(&target.expiring(read_plan), "--keep");
     if let Some(before_ms) = target.keeps_from_ms() {

@@ -14,6 +14,7 @@ use futures_util::FutureExt;
 use futures_util::future::LocalBoxFuture;
 use kt_formats::TopicPartition;
 use kt_formats::record::{Batch, Record};
+use kt_ops::records::Selection;
 
 use crate::accounting::purges;
 use crate::accounting::shortfall::{Shortfall, restart_advice};
@@ -25,6 +26,7 @@ use crate::options::Start;
 use crate::planning::job::{Job, Prepared};
 use crate::planning::read_plan::ReadPlan;
 use crate::transfer::shape::Piece;
+use crate::transfer::shape::Shaper;
 use crate::transfer::sink::{OffsetRange, SourcePartition};
 use crate::transfer::source::Step;
 
@@ -202,8 +204,32 @@ impl ReadPlan {
     }
 
     /// Calls `each` with the records in `ranges` as the target would get them, except for their offsets and schema ids.
-    pub async fn visit(&self, ranges: &[OffsetRange], mut each: impl FnMut(SourcePartition, &Record<'_>)) -> Result {
-        let shapers = self.shapers(None);
+    pub async fn visit(&self, ranges: &[OffsetRange], each: impl FnMut(SourcePartition, &Record<'_>)) -> Result {
+        self.visit_shaped(&self.shapers(None), ranges, each).await
+    }
+
+    /// Like [`Self::visit`], but without the filters and masks.
+    pub async fn visit_unfiltered(
+        &self,
+        ranges: &[OffsetRange],
+        each: impl FnMut(SourcePartition, &Record<'_>),
+    ) -> Result {
+        let everything = Selection::default();
+        let mut shapers = self.shapers(None);
+        for shaper in &mut shapers {
+            shaper.selection = &everything;
+            shaper.masks = &[];
+        }
+
+        self.visit_shaped(&shapers, ranges, each).await
+    }
+
+    async fn visit_shaped(
+        &self,
+        shapers: &[Shaper<'_>],
+        ranges: &[OffsetRange],
+        mut each: impl FnMut(SourcePartition, &Record<'_>),
+    ) -> Result {
         let mut mask_hits = vec![false; self.options.masks.len()];
 
         let mut scan = self.source.scan(ranges, &self.topics)?;
