@@ -288,8 +288,9 @@ fn google_takes_executable_and_workforce_credentials() {
     std::fs::write(&output, printed.to_string()).unwrap();
 
     let command = format!("cat {}", output.display());
+    let pool = "//iam.googleapis.com/locations/global/workforcePools/staff/providers/idp";
     let executable = json!({
-        "type": "external_account", "audience": "pool", "subject_token_type": kind, "token_url": issuer.url,
+        "type": "external_account", "audience": pool, "subject_token_type": kind, "token_url": issuer.url,
         "workforce_pool_user_project": "shop", "credential_source": {"executable": {"command": command}},
     });
     assert!(

@@ -8,14 +8,12 @@ use std::path::{Path, PathBuf};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use bytes::Bytes;
 use kt_java::lang::now_ms;
-use reqsign_core::{Context, HttpSend, ProvideCredential};
+use reqsign_core::{Context, ProvideCredential};
 use reqsign_google::{Credential, FileCredentialProvider, ServiceAccountTokenCredentialProvider};
 use serde_json::{Value, json};
-use ureq::http::{Request, Response};
 
-use super::endpoint::{Endpoint, Form, url_encode};
+use super::endpoint::{Endpoint, Form};
 use super::{Retriever, Token, claims_of, jwt_part, read_text, token_in};
 use crate::net::thread::RuntimeThread;
 use crate::security::{Environment, system};
@@ -100,10 +98,7 @@ fn token_from_file(path: &str, text: &str, environment: &Environment) -> Result<
     let issuer = file["token_uri"].as_str().unwrap_or(DEFAULT_ISSUER);
     let provider = FileCredentialProvider::new(path).with_scope(SCOPE);
 
-    let user_project = file["workforce_pool_user_project"].as_str().map(str::to_owned);
-    let context = system::context(environment)
-        .with_command_execute(system::Executables)
-        .with_http_send(WorkforceHttp { user_project });
+    let context = system::context(environment).with_command_execute(system::Executables);
 
     match file["type"].as_str() {
         // kt refreshes the tokens of users itself, and leaves all other types to reqsign.
@@ -114,25 +109,6 @@ fn token_from_file(path: &str, text: &str, environment: &Environment) -> Result<
             token_from_provider(&exchange.with_token_uri(issuer).map_err(|e| e.to_string())?, &context)
         }
         _ => token_from_provider(&provider, &context),
-    }
-}
-
-/// An HTTP client that adds the project to be billed to a workforce pool's token exchange, because reqsign ignores that
-/// setting.
-#[derive(Debug)]
-struct WorkforceHttp {
-    user_project: Option<String>,
-}
-
-impl HttpSend for WorkforceHttp {
-    async fn http_send(&self, mut request: Request<Bytes>) -> reqsign_core::Result<Response<Bytes>> {
-        let is_exchange = form_urlencoded::parse(request.body()).any(|(name, _)| name == "subject_token");
-
-        if is_exchange && let Some(project) = &self.user_project {
-            let options = url_encode(&json!({"userProject": project}).to_string());
-            *request.body_mut() = [request.body(), &b"&options="[..], options.as_bytes()].concat().into();
-        }
-        system::System.http_send(request).await
     }
 }
 

@@ -1,15 +1,10 @@
 //! Which proxy a URL is reached through, and how.
 
-use std::io::{self, Write};
+use std::io;
 use std::net::IpAddr;
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
-use ureq::config::Config;
 use ureq::http::Uri;
-use ureq::unversioned::transport::{
-    Buffers, ConnectProxyConnector, ConnectionDetails, Connector, NextTimeout, Transport, TransportAdapter,
-};
+use ureq::unversioned::transport::{ConnectProxyConnector, ConnectionDetails, Connector, Either, Transport};
 use ureq::{Error, Proxy, ProxyProtocol};
 
 use crate::wire::system_properties::SystemProperties;
@@ -100,103 +95,24 @@ fn is_exception(entry: &str, host: &str, port: u16) -> bool {
     !name.is_empty() && (matches_wildcard(name, host) || host.ends_with(&format!(".{name}")))
 }
 
-/// Connects through the proxy of a request, and names the proxy in errors. `https:` gets a tunnel. `http:` requests go to
-/// the proxy itself, because most proxies allow tunnels only to port 443.
+/// Connects through the proxy of a request, and names the proxy in errors.
 #[derive(Debug)]
 pub(super) struct ProxyConnector;
 
 impl Connector<()> for ProxyConnector {
-    type Out = Box<dyn Transport>;
+    type Out = Either<(), Box<dyn Transport>>;
 
     fn connect(&self, details: &ConnectionDetails, _: Option<()>) -> Result<Option<Self::Out>, Error> {
         let Some(proxy) = details.config.proxy().filter(|proxy| !proxy.is_no_proxy(details.uri)) else {
             return Ok(None);
         };
-        let connected = match details.needs_tls() {
-            true => ConnectProxyConnector::default()
-                .connect(details, None::<()>)
-                .map(|tunnel| tunnel.map(|tunnel| Box::new(tunnel) as Self::Out)),
-            false => forward(details, proxy).map(|forward| Some(Box::new(forward) as Self::Out)),
-        };
+
+        let connected = ConnectProxyConnector::default().connect(details, None::<()>);
         connected.map_err(|e| {
             let e = e.into_io();
             let text = format!("the proxy {}:{} failed: {e}", proxy.host(), proxy.port());
             Error::Io(io::Error::new(e.kind(), text))
         })
-    }
-}
-
-fn forward(details: &ConnectionDetails, proxy: &Proxy) -> Result<Forward, Error> {
-    let direct = Config::builder().proxy(None).build();
-    let connection = (details.run_connector)(&ConnectionDetails {
-        uri: proxy.uri(),
-        addrs: details.resolver.resolve(proxy.uri(), &direct, details.timeout)?,
-        config: &direct,
-        request_level: details.request_level,
-        resolver: details.resolver,
-        now: details.now,
-        timeout: details.timeout,
-        current_time: details.current_time.clone(),
-        run_connector: details.run_connector.clone(),
-        register_shutdown: details.register_shutdown.clone(),
-    })?;
-    let authority = details.uri.authority().map_or("", |authority| authority.as_str());
-    let login = proxy.username().map(|user| {
-        let login = STANDARD.encode(format!("{user}:{}", proxy.password().unwrap_or_default()));
-        format!("Proxy-Authorization: Basic {login}\r\n")
-    });
-    Ok(Forward {
-        proxy: TransportAdapter::new(connection, details.current_time.clone()),
-        origin: Some(format!("http://{}", authority.rsplit('@').next().unwrap_or_default())),
-        login: login.unwrap_or_default(),
-    })
-}
-
-/// A connection to a proxy for one request, which gets the whole URL in its first line.
-struct Forward {
-    proxy: TransportAdapter,
-    /// What comes before the path, until the first line is sent.
-    origin: Option<String>,
-    /// A line with a header, or nothing.
-    login: String,
-}
-
-/// Omits the password.
-impl std::fmt::Debug for Forward {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Forward").finish_non_exhaustive()
-    }
-}
-
-impl Transport for Forward {
-    fn buffers(&mut self) -> &mut dyn Buffers {
-        self.proxy.get_mut().buffers()
-    }
-
-    fn transmit_output(&mut self, bytes: usize, timeout: NextTimeout) -> Result<(), Error> {
-        let Some(origin) = self.origin.take() else {
-            return self.proxy.get_mut().transmit_output(bytes, timeout);
-        };
-        let head = self.buffers().output()[..bytes].to_vec();
-        let after = |byte| head.iter().position(|b| *b == byte).map_or(bytes, |at| at + 1);
-        let (path, headers) = (after(b' ').min(after(b'\n')), after(b'\n'));
-        let parts = [
-            &head[..path],
-            origin.as_bytes(),
-            &head[path..headers],
-            self.login.as_bytes(),
-            &head[headers..],
-        ];
-        self.proxy.set_timeout(timeout);
-        Ok(self.proxy.write_all(&parts.concat())?)
-    }
-
-    fn await_input(&mut self, timeout: NextTimeout) -> Result<bool, Error> {
-        self.proxy.get_mut().await_input(timeout)
-    }
-
-    fn is_open(&mut self) -> bool {
-        self.origin.is_some()
     }
 }
 
