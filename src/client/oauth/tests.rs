@@ -262,7 +262,8 @@ fn an_assertion_is_signed_with_an_encrypted_rsa_key() {
 
 #[test]
 fn an_assertion_has_the_claims_of_its_template_and_is_new_in_each_attempt() {
-    let (dir, key) = (tempfile::tempdir().unwrap(), rcgen::KeyPair::generate().unwrap());
+    let dir = tempfile::tempdir().unwrap();
+    let key = rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap();
     let key_file = write_file(&dir, "key", &key.serialize_pem());
     let template = r#"{"header": {"kid": "k", "alg": "none"}, "payload": {"aud": ["t"], "exp": 1}}"#;
     let template = write_file(&dir, "template", template);

@@ -33,7 +33,7 @@ impl Certificates {
         let this = Self { dir: dir.to_owned() };
         let key = match text::read_settings(this.path("tls-ca.key")) {
             Ok(pem) => KeyPair::from_pem(&pem).map_err(failed)?,
-            Err(e) if e.kind() == io::ErrorKind::NotFound => KeyPair::generate().map_err(failed)?,
+            Err(e) if e.kind() == io::ErrorKind::NotFound => generate_key().map_err(failed)?,
             Err(e) => return Err(e),
         };
         let params = authority()?;
@@ -85,7 +85,7 @@ impl Certificates {
         params.extended_key_usages = vec![usage];
         // Python 3.13 refuses certificates that do not name the key that signed them.
         params.use_authority_key_identifier_extension = true;
-        let key = KeyPair::generate().map_err(failed)?;
+        let key = generate_key().map_err(failed)?;
         let certificate = params.signed_by(&key, issuer).map_err(failed)?;
         let pem = format!("{}{}", key.serialize_pem(), certificate.pem());
         self.write(&format!("{file}.pem"), pem.as_bytes())?;
@@ -119,6 +119,11 @@ fn der_of(pem: &str) -> io::Result<Vec<u8>> {
 
 fn failed(e: impl std::fmt::Display) -> io::Error {
     io::Error::other(format!("certificates: {e}"))
+}
+
+/// P-256 is faster than rcgen's default, and every client has it.
+fn generate_key() -> Result<KeyPair, rcgen::Error> {
+    KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)
 }
 
 #[cfg(test)]
