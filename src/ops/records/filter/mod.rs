@@ -111,6 +111,8 @@ enum Test {
 struct Fields {
     /// The path, applied to the whole key or value.
     path: Jq,
+    /// A plain path with `[]`, which skips the items that it cannot enter. `path` ends with an error at the first.
+    skipping_path: Option<Jq>,
     /// A fast test that rejects most records without parsing them.
     prefilter: Option<Box<Prefilter>>,
     /// The path as a list of steps. It is empty if `is_jq` is set.
@@ -128,7 +130,16 @@ impl Fields {
 
     /// Returns the fields at the path. A missing field is null. Returns `None` if the bytes are not JSON.
     fn results(&self, json: &[u8]) -> Option<impl Iterator<Item = Result<Json, String>>> {
-        Some(self.path.run(self.path.parse_input(json).ok()?))
+        let input = self.path.parse_input(json).ok()?;
+
+        Some(self.path.run(input.clone()).flat_map(move |result| {
+            let others = match (&result, &self.skipping_path) {
+                (Err(_), Some(path)) => Some(path.run(input.clone())),
+                _ => None,
+            };
+
+            others.into_iter().flatten().chain([result])
+        }))
     }
 }
 

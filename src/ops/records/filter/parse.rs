@@ -169,6 +169,7 @@ fn json_field(name: &str) -> Result<Field, String> {
         (Ok(path), Ok(_)) if !has_operator => fields_at(&path.steps)?,
         (_, Ok(path)) => Fields {
             path,
+            skipping_path: None,
             prefilter: None,
             steps: Vec::new(),
             is_jq: true,
@@ -180,8 +181,15 @@ fn json_field(name: &str) -> Result<Field, String> {
 
 /// Compiles a plain path.
 fn fields_at(steps: &[Step]) -> Result<Fields, String> {
+    let mut skipping_path = None;
+    if steps.iter().any(|step| matches!(step, Step::Each)) {
+        let optional_steps: Vec<_> = steps.chunks(1).map(|step| path::as_jq(step) + "?").collect();
+        skipping_path = Some(Jq::compile(&optional_steps.join(" | "))?);
+    }
+
     Ok(Fields {
         path: Jq::compile(&path::as_jq(steps))?,
+        skipping_path,
         prefilter: Prefilter::new(steps).map(Box::new),
         steps: steps.to_vec(),
         is_jq: false,
