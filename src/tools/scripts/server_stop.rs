@@ -229,7 +229,9 @@ fn processes_of_system() -> io::Result<Vec<Process>> {
             dir: found.cwd().map(Path::to_owned),
         }
     };
-    Ok(sysinfo::System::new_all().processes().values().map(process).collect())
+
+    let system = sysinfo::System::new_all().map_err(io::Error::other)?;
+    Ok(system.processes().values().map(process).collect())
 }
 
 #[cfg(unix)]

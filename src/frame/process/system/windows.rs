@@ -45,7 +45,9 @@ pub const SIGNALS: &[(&str, i32)] = &[("TERM", libc::SIGTERM)];
 
 /// A process of another console can only be ended without a chance to shut down. Kafka's script does the same.
 pub fn send_signal(pid: i32, _: i32) -> io::Result<()> {
-    let (pid, mut system) = (Pid::from_u32(pid.cast_unsigned()), System::new());
+    let pid = Pid::from_u32(pid.cast_unsigned());
+    let mut system = System::new().map_err(io::Error::other)?;
+
     system.refresh_processes(ProcessesToUpdate::Some(&[pid]), false);
     match system.process(pid).ok_or(io::ErrorKind::NotFound)?.kill() {
         true => Ok(()),
@@ -55,7 +57,7 @@ pub fn send_signal(pid: i32, _: i32) -> io::Result<()> {
 
 pub fn is_running(pid: i32) -> bool {
     let pid = Pid::from_u32(pid.cast_unsigned());
-    let mut system = System::new();
+    let Ok(mut system) = System::new() else { return false };
 
     system.refresh_processes(ProcessesToUpdate::Some(&[pid]), false);
     system.process(pid).is_some()
