@@ -167,4 +167,16 @@ fn a_filter_brings_no_deleted_key_back() {
 
     user.succeed(&format!("{} --filter '. == null or (.a > 1)'", copy("new")));
     assert_eq!(user.succeed("kt consume new --latest -f %k"), "z");
+
+    user.succeed(&format!("{} --filter key=x", copy("one")));
+    user.succeed("kt produce t -k z --tombstone");
+    user.succeed(&format!("{} --filter key=x", copy("one")));
+    user.fail(&format!("{} --filter '.a > 2'", copy("few")), "--accept revived-keys");
+    user.fail(
+        &format!("{} --filter '.a > 9' --follow", copy("live")),
+        "--accept revived-keys",
+    );
+
+    user.succeed("kt consume t --latest --filter '.a > 0' -o jsonl | kt produce current --input-format jsonl");
+    assert_eq!(user.succeed("kt consume current -f %k"), "x");
 }
