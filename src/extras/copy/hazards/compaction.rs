@@ -161,9 +161,8 @@ pub(super) async fn check_filtered_tombstones(read_plan: &ReadPlan, is_compacted
                      could come back",
                     range.partition.named(&read_plan.topics)
                 ),
-                "replace the filter by a jq condition that also selects null, such as '. == null or .total > 10'. Or \
-                 copy only the current values: kt consume TOPIC --latest --filter FILTER -o jsonl | kt produce NEW \
-                 --input-format jsonl",
+                "replace the filter by a jq condition that also selects null, such as '. == null or .total > 10'. \
+                 Otherwise skip the topic with --exclude",
             ));
         }
     }
