@@ -99,6 +99,7 @@ pub enum ClientAuth {
     deprecated,
     reason = "rustls wants post-quantum key exchange, but its provider for that is a large C library"
 )]
+#[doc(hidden)]
 pub fn ring_provider() -> rustls::crypto::CryptoProvider {
     rustls::crypto::ring::default_provider()
 }

@@ -25,8 +25,7 @@ use crate::hazards::masks;
 use crate::options::Start;
 use crate::planning::job::{Job, Prepared};
 use crate::planning::read_plan::ReadPlan;
-use crate::transfer::shape::Piece;
-use crate::transfer::shape::Shaper;
+use crate::transfer::shape::{Piece, Shaper};
 use crate::transfer::sink::{OffsetRange, SourcePartition};
 use crate::transfer::source::Step;
 
