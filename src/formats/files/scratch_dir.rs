@@ -56,15 +56,49 @@ impl ScratchDir {
         is_abandoned(dir).unwrap_or(false)
     }
 
+    /// Removes what the ended owner of `dir` has left, there and beside it. When this returns, `dir` is gone.
+    #[doc(hidden)]
+    pub fn clean_up_after(dir: &Path) {
+        if let Some(parent) = dir.parent() {
+            Self::remove_abandoned(parent);
+        }
+
+        // An owner that is still exiting may have removed the lock file, but not yet the empty directory.
+        if name_of(dir).starts_with(PREFIX.as_bytes()) {
+            let _ = fs::remove_dir(dir);
+        }
+    }
+
     /// Errors are ignored, because another process may be doing the same.
     pub fn remove_abandoned(parent: &Path) {
         for entry in fs::read_dir(parent).into_iter().flatten().flatten() {
             let dir = entry.path();
 
             if name_of(&dir).starts_with(PREFIX.as_bytes()) && Self::is_abandoned(&dir) {
+                remove_all_but_lock(&dir);
                 let _ = fs::remove_dir_all(dir);
             }
         }
+    }
+}
+
+impl Drop for ScratchDir {
+    fn drop(&mut self) {
+        remove_all_but_lock(self.path());
+    }
+}
+
+/// The lock file goes last. Without it, other processes would take the owner for ended while its files are still there,
+/// and nobody would finish a removal that was interrupted.
+fn remove_all_but_lock(dir: &Path) {
+    let entries = fs::read_dir(dir).into_iter().flatten().flatten();
+
+    for entry in entries.filter(|entry| entry.file_name() != LOCK_FILE) {
+        let _ = if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
+            fs::remove_dir_all(entry.path())
+        } else {
+            fs::remove_file(entry.path())
+        };
     }
 }
 

@@ -35,6 +35,7 @@ pub fn start(ui: &mut Ui, file: &Path, lifetime: &Lifetime) -> CliResult {
         && lifetime::has_lost_owner(&earlier.scratch_dir)
     {
         wait_until_stopped(&earlier)?;
+        ScratchDir::clean_up_after(&earlier.scratch_dir);
     }
     check_unused(file)?;
 
@@ -190,9 +191,7 @@ pub fn stop(ui: &mut Ui, given: Option<&Path>) -> CliResult {
         ui.warn(&format!("the broker had already ended; its log is {}", log.display()))?;
     }
 
-    if let Some(parent) = broker.scratch_dir.parent() {
-        ScratchDir::remove_abandoned(parent);
-    }
+    ScratchDir::clean_up_after(&broker.scratch_dir);
     if broker.is_edited {
         return ui.warn(&format!("{} has been edited, so it stays", file.display()));
     }

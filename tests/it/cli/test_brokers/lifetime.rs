@@ -11,7 +11,7 @@ fn a_killed_job_does_not_block_the_next() {
         kill -9 $owner
         wait $owner || true
         start a.env --owner $$ --topic new
-        test ! -e "$old/.kt-temporary"
+        test ! -e "$old"
         kt topics list"#;
 
     assert_eq!(job(&User::of(""), script), "new\n");
@@ -63,4 +63,15 @@ fn stop_keeps_added_lines_and_can_be_repeated() {
         tail -1 b.env"#;
 
     assert_eq!(job(&User::of(""), script), "MODE=test\n");
+}
+
+/// So many files keep the broker busy with its directory while `--stop` waits.
+#[test]
+fn stop_returns_when_the_directory_is_gone() {
+    let script = r#"start a.env
+        (cd "$KT_BROKER_DIR" && seq 5000 | xargs touch)
+        kt broker --stop
+        ls -A "$TMPDIR""#;
+
+    assert_eq!(job(&User::of(""), script), "");
 }
