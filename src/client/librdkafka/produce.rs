@@ -12,12 +12,14 @@
 //!   topic's size limit is unknown, it holds records back and sends them in *rounds* of one batch for each partition.
 //! - `deadline` enforces `delivery.timeout.ms` without writing records twice.
 //! - `fatal` handles librdkafka's fatal errors.
+//! - `wide_topic` enlarges the buffer for a topic with many partitions.
 
 mod deadline;
 mod fatal;
 mod in_order;
 mod many;
 mod reports;
+mod wide_topic;
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -58,6 +60,8 @@ pub use crate::producer::record::{FailedRecord, KeyAndValue, OutgoingRecord};
 
 /// The default of librdkafka's `batch.num.messages`.
 const BATCH_RECORDS: usize = 10_000;
+
+const QUEUE_RECORDS_KEY: &str = "queue.buffering.max.messages";
 
 /// The rules of Java's producer that kt applies before it hands a record to librdkafka: partitioning, size limits, and
 /// how long to block.
@@ -302,11 +306,7 @@ impl Producer {
         // librdkafka counts only the values against `buffer.memory`, although each record takes more than 200 bytes
         // besides. Allowing one record for every 256 bytes keeps the real memory near that setting.
         let by_memory = record_size::Limits::new(&config.props).buffer_memory() / 256;
-        let buffer_records = set_record_limit(
-            &mut config,
-            "queue.buffering.max.messages",
-            by_memory.clamp(1000, 10_000_000),
-        )?;
+        let buffer_records = set_record_limit(&mut config, QUEUE_RECORDS_KEY, by_memory.clamp(1000, 10_000_000))?;
         let batch_records = set_record_limit(&mut config, "batch.num.messages", BATCH_RECORDS)?;
 
         let mut rules = SendRules::new(&mut config);

@@ -10,6 +10,7 @@ use kt_client::producer::stream::{Settings, Stream};
 use kt_client::props::Properties;
 use kt_formats::TopicPartition;
 
+use super::sender;
 use crate::json_record::ByteHeaders;
 
 pub enum Engine {
@@ -131,22 +132,21 @@ impl Engine {
         }
     }
 
-    /// Returns the number of the topic's partitions. With `may_batch_like_java`, a topic with one partition gets batches
-    /// of Java's default size.
-    pub(super) async fn find(
-        &mut self,
-        props: &Properties,
-        topic: &str,
-        may_batch_like_java: bool,
-    ) -> Result<usize, ApiError> {
+    /// Fits the batches and the buffer to the topic, and returns the number of its partitions.
+    pub(super) async fn find(&mut self, props: &Properties, settings: &sender::Settings) -> Result<usize, ApiError> {
+        let topic = &settings.topic;
+
         match self {
             Self::Librdkafka(producer) => {
                 let (mut found, identity) = Destination::find_with_identity(props, topic).await?;
-                if may_batch_like_java && found.partitions() == 1 {
+                if settings.may_batch_like_java && found.partitions() == 1 {
                     found = found.with_default_batch_size();
                 }
+                if settings.may_widen_buffer {
+                    producer.current.widen_buffer(&mut producer.props, found)?;
+                }
 
-                producer.destination = Some((topic.to_owned(), found));
+                producer.destination = Some((topic.clone(), found));
                 producer.identity = Some(identity);
                 producer.prepare();
                 Ok(found.partitions())

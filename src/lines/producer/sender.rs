@@ -41,6 +41,8 @@ pub struct Settings {
     pub holds_back: bool,
     /// Whether batches are only larger than Java's to make up for librdkafka's requests, which have one partition each.
     pub may_batch_like_java: bool,
+    /// Whether a topic with many partitions may get a buffer for more records.
+    pub may_widen_buffer: bool,
     /// Whether a failed lookup of the topic also fails the records that follow. Java's producer waits for each again.
     pub remembers_failed_lookup: bool,
     pub interrupt: Interrupt,
@@ -243,10 +245,7 @@ impl Sender {
             return Err(error.clone());
         }
 
-        let found = self
-            .producer
-            .find(&self.props, &self.settings.topic, self.settings.may_batch_like_java)
-            .await;
+        let found = self.producer.find(&self.props, &self.settings).await;
         found.inspect_err(|e| self.lookup_failure = Some((Instant::now(), e.clone())))
     }
 

@@ -256,6 +256,7 @@ pub(crate) async fn run(ui: &mut Ui, target: &Target, request: Produce) -> CliRe
         is_sync: request.is_sync,
         holds_back: matches!(request.delivery, Delivery::SaveFailedLines { .. }),
         may_batch_like_java: profile == Profile::Kafka && !given.contains_key("batch.size"),
+        may_widen_buffer: !is_typed && !given.contains_key("buffer.memory"),
         remembers_failed_lookup: request.behavior.accounts_for_records,
         interrupt: Interrupt(ShutdownSignal::flag()),
     };

@@ -212,3 +212,13 @@ fn both_follow_a_topic_that_grows_or_is_recreated_while_they_wait() {
         );
     }
 }
+
+/// librdkafka's producer is replaced by one with a larger buffer before the first record.
+#[test]
+fn a_topic_with_many_partitions_gets_the_same_records() {
+    let (user, _broker) = User::with_broker("");
+    user.succeed("seq 300 | sed 's/.*/&:&/' > input");
+
+    let seen = both(&user, "", "--partitions 1400", "");
+    assert_eq!((seen.exit, seen.records.len()), (0, 300));
+}

@@ -1,0 +1,35 @@
+//! Lets a producer buffer more records for a topic with thousands of partitions.
+//!
+//! librdkafka sends a request for each partition, and scans all partitions of the broker for each request. With only a
+//! few records in each batch, those scans are nearly all that it does. The limit in bytes stays, so that a slow link
+//! still empties the buffer within the delivery timeout.
+
+use super::{Destination, Producer, QUEUE_RECORDS_KEY};
+use crate::error::ApiError;
+use crate::props::Properties;
+
+const RECORDS_PER_PARTITION: usize = 50;
+/// librdkafka needs about 110 MiB for so many, besides their keys and values.
+const MAX_RECORDS: usize = 500_000;
+
+impl Producer {
+    /// Replaces this producer by one whose buffer suits the topic, if that needs a larger one. librdkafka cannot change
+    /// the limit of a running client. To be called before the first record. `props` are those of this producer, and get
+    /// the new limit.
+    ///
+    /// # Errors
+    /// Those of [`Producer::successor`].
+    #[doc(hidden)]
+    pub fn widen_buffer(&mut self, props: &mut Properties, destination: Destination) -> Result<(), ApiError> {
+        let records = (destination.partitions() * RECORDS_PER_PARTITION).min(MAX_RECORDS);
+
+        // Without a deadline, a successor would inherit neither the transaction nor the handles to the backlog.
+        let may_have_successor = self.reports.deadline.get().is_some();
+
+        if records > self.buffer_records && may_have_successor && !props.contains_key(QUEUE_RECORDS_KEY) {
+            props.set(QUEUE_RECORDS_KEY, records.to_string());
+            *self = self.successor(props)?;
+        }
+        Ok(())
+    }
+}
