@@ -180,3 +180,20 @@ fn a_filter_brings_no_deleted_key_back() {
     user.succeed("kt consume t --latest --filter '.a > 0' -o jsonl | kt produce current --input-format jsonl");
     assert_eq!(user.succeed("kt consume current -f %k"), "x");
 }
+
+#[test]
+fn a_topic_that_is_new_to_a_filtered_copy_needs_no_earlier_tombstones() {
+    let sides = Sides::new("--topic t1:3:1:cleanup.policy=compact", "");
+    let user = &sides.from;
+    let copy = "--topic 't.*' --filter '.keys > 2'";
+    user.succeed(r#"echo 'x:{"keys":3}' | kt produce t1 -K : -p 2"#);
+    sides.copy(copy);
+
+    user.succeed("kt topics create t2 --partitions 3 --config cleanup.policy=compact");
+    user.succeed(r#"printf 'x:{"keys":1}\nx:\ny:{"keys":4}\n' | kt produce t2 -K : --null ''"#);
+    sides.copy(copy);
+    assert_eq!(sides.to.values("t2"), r#"{"keys":4}"#);
+
+    user.succeed("kt produce t1 -k x --tombstone");
+    user.fail(&format!("kt copy --to there {copy}"), "compacted partition t1-2");
+}

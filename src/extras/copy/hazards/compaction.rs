@@ -4,15 +4,14 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use std::hash::{BuildHasher, RandomState};
 
 use kt_client::wording::list;
-use kt_formats::check::Truth;
 use kt_ops::harm::{Harm, HarmId};
-use kt_ops::records::{Filter, Received, Record};
 
+use super::filtered_tombstones;
 use crate::accounting::ranges::Ranges;
 use crate::cluster::{self, configs::CLEANUP_POLICY};
 use crate::error::Result;
 use crate::planning::read_plan::ReadPlan;
-use crate::transfer::sink::{OffsetRange, SourcePartition};
+use crate::transfer::sink::SourcePartition;
 
 /// So many offsets of each partition are searched for a repeated key.
 const SEARCHED_OFFSETS: i64 = 100_000;
@@ -31,7 +30,7 @@ pub(super) async fn check(
     }
 
     check_partition_counts(read_plan, target)?;
-    check_filtered_tombstones(read_plan, |topic| target.cleanups[topic].is_compacted).await?;
+    filtered_tombstones::check(read_plan, |topic| target.cleanups[topic].is_compacted).await?;
     check_missed_tombstones(read_plan)
 }
 
@@ -135,80 +134,6 @@ fn check_partition_counts(read_plan: &ReadPlan, target: &cluster::Prepared) -> R
         }
     }
     Ok(())
-}
-
-/// Refuses filters that select a value of a compacted topic, but not the tombstone that has deleted it. Copying all
-/// tombstones instead would disclose the keys that the filters leave out.
-pub(super) async fn check_filtered_tombstones(read_plan: &ReadPlan, is_compacted: impl Fn(usize) -> bool) -> Result {
-    let options = &read_plan.options;
-    let filters = &options.selection.filters;
-    if filters.iter().all(is_about_key) || !options.checks(HarmId::REVIVED_KEYS) {
-        return Ok(());
-    }
-
-    // A run that follows its source cannot look at the tombstones that are still to come.
-    let drops_tombstones =
-        |filter: &Filter| !is_about_key(filter) && filter.evaluate(&Received::default()) != Truth::Yes;
-    let drops_later_ones = options.follows && filters.iter().any(drops_tombstones);
-
-    for range in &read_plan.to_read.ranges {
-        if is_compacted(range.partition.topic) && (drops_later_ones || drops_needed_tombstone(read_plan, range).await?)
-        {
-            return options.permit(Harm::new(
-                HarmId::REVIVED_KEYS,
-                format!(
-                    "--filter selects values of the compacted partition {} but not their tombstones, so deleted keys \
-                     could come back",
-                    range.partition.named(&read_plan.topics)
-                ),
-                "replace the filter by a jq condition that also selects null, such as '. == null or .total > 10'. \
-                 Otherwise skip the topic with --exclude",
-            ));
-        }
-    }
-    Ok(())
-}
-
-/// Such a filter treats a key's values and its tombstone alike.
-fn is_about_key(filter: &Filter) -> bool {
-    let (field, _) = filter.field_and_condition();
-
-    field.starts_with("key") && field != "key|value"
-}
-
-/// Whether the filters drop the tombstone of a key that this run copies, or that an earlier run may have copied.
-async fn drops_needed_tombstone(read_plan: &ReadPlan, range: &OffsetRange) -> Result<bool> {
-    let selection = &read_plan.options.selection;
-    let partition = range.partition.named(&read_plan.topics);
-
-    let may_be_copied = |tombstone: &Received<'_>| {
-        let mut of_key = selection.filters.iter().filter(|filter| is_about_key(filter));
-
-        read_plan.to_read.is_resumed && of_key.all(|filter| filter.evaluate(tombstone) != Truth::No)
-    };
-
-    // For each key with a copied value, whether the source has deleted it since.
-    let mut is_deleted = HashMap::new();
-    let hasher = RandomState::new();
-    read_plan
-        .visit_unfiltered(std::slice::from_ref(range), |_, record| {
-            let Some(key) = record.key.map(|key| hasher.hash_one(key)) else {
-                return;
-            };
-
-            Record::of(&partition, record, |record| {
-                let received = &record.received;
-
-                if selection.evaluate(received) == Truth::Yes {
-                    is_deleted.insert(key, false);
-                } else if received.value.is_none() && (is_deleted.contains_key(&key) || may_be_copied(received)) {
-                    is_deleted.insert(key, true);
-                }
-            });
-        })
-        .await?;
-
-    Ok(is_deleted.into_values().any(|is_deleted| is_deleted))
 }
 
 /// Refuses to restore from a backup that is known to be at risk of having deleted keys.

@@ -3,6 +3,7 @@
 //!
 //! - [`exclusions`] and [`masks`] notice a guard that is mistyped.
 //! - [`retention`] keeps the target from deleting the copied records, and [`compaction`] from losing or splitting keys.
+//! - [`filtered_tombstones`] keeps a filter from bringing deleted keys back.
 //! - [`groups`] keeps a group from skipping its input.
 //! - [`repeats`] notices that the target already has the source's records, although no ledger says so.
 //! - [`newer_keys`] finds records that would replace newer values in a compacted target.
@@ -13,6 +14,7 @@
 
 mod compaction;
 pub(crate) mod exclusions;
+mod filtered_tombstones;
 mod groups;
 pub(crate) mod masks;
 mod newer_keys;
@@ -52,7 +54,7 @@ pub(crate) async fn of_backup(
     notify: &dyn Fn(&str),
 ) -> Result<Vec<String>> {
     groups::drop_if_outputs_are_cut(read_plan, notify).await?;
-    compaction::check_filtered_tombstones(read_plan, |topic| read_plan.facts[topic].tombstone_ms().is_some()).await?;
+    filtered_tombstones::check(read_plan, |topic| read_plan.facts[topic].tombstone_ms().is_some()).await?;
 
     let mut losses = Pruned::losses(&target.expiring(read_plan), "--keep");
     if let Some(before_ms) = target.keeps_from_ms() {

@@ -277,7 +277,7 @@ impl ReadPlan {
     async fn check_older_backup(&mut self, target: &mut cluster::Prepared) -> Result {
         let is_from_backup = self.source.admin().is_none();
         let starts_at_first = matches!(self.options.start, Start::First);
-        if !(is_from_backup && starts_at_first && self.to_read.is_resumed) {
+        if !is_from_backup || !starts_at_first || self.to_read.resumed.is_empty() {
             return Ok(());
         }
 

@@ -56,7 +56,7 @@ impl Job {
         }
 
         self.read_plan.add_ranges(partitions, &resume_points, &consumed).await?;
-        self.read_plan.to_read.is_resumed = !resume_points.is_empty();
+        self.read_plan.to_read.resumed = resume_points.keys().copied().collect();
 
         // A job that takes over from another job in the same process would only repeat that job's reports.
         let takes_over = self.read_plan.options.handover.is_some();
@@ -441,7 +441,7 @@ impl ReadPlan {
 
     /// Reports that the copy resumes, and repeats what earlier runs have lost.
     fn report_earlier_runs(&self, resume_points: &ResumePoints, tell: &dyn Fn(&str)) {
-        if self.to_read.is_resumed {
+        if !resume_points.is_empty() {
             let is_relative = self.options.start_moves || matches!(self.options.start, Start::Last(_));
             let more = if is_relative {
                 ", so that nothing in between is skipped"

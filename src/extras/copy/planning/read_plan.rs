@@ -3,7 +3,7 @@
 //! Topics are identified by their index in [`ReadPlan::topics`]. A partition's [`Account`] is what earlier runs have
 //! stored about it, such as the offsets that were lost.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use kt_client::admin::AclBinding;
 use kt_formats::TopicPartition;
@@ -80,8 +80,8 @@ pub(crate) struct OffsetsToRead {
     pub present: HashMap<SourcePartition, Present>,
     /// What should be copied, but is already known to be missing.
     pub gaps: Vec<Shortfall>,
-    /// Whether any partition continues from an earlier run.
-    pub is_resumed: bool,
+    /// The partitions that continue from an earlier run.
+    pub resumed: HashSet<SourcePartition>,
     /// Whether the masks have been tried on records, by this run or an earlier one.
     pub are_masks_checked: bool,
     /// The tombstones that a backup has missed, and gets in this run.

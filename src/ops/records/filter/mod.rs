@@ -342,6 +342,14 @@ impl Filter {
         &self.text
     }
 
+    /// Whether the filter tests nothing but the key, and so treats a key's values and its tombstone alike.
+    pub fn is_about_key(&self) -> bool {
+        matches!(
+            self.condition.field,
+            Field::Whole(Part::Key) | Field::Inside(Part::Key, _)
+        )
+    }
+
     /// Splits the filter's text into its field and the rest, such as `value.total` and `>=10`.
     pub fn field_and_condition(&self) -> (&str, &str) {
         let name = &self.condition.name;
