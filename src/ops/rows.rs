@@ -65,6 +65,7 @@ pub fn group_lag(group: &Group, now_ms: i64) -> Value {
         "reason": group.reason(),
         "lost": group.lost(),
         "type": group.kind(),
+        "known_lag": group.known_lag(),
     })
 }
 

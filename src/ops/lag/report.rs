@@ -294,6 +294,13 @@ impl Group {
         self.partitions.iter().map(|row| row.lag).sum()
     }
 
+    /// The lag of the partitions in which it is known, as in the total of `kt groups describe`. `None` if there is none.
+    pub fn known_lag(&self) -> Option<i64> {
+        let lags = self.partitions.iter().filter_map(|row| row.lag);
+
+        self.lag().or_else(|| lags.reduce(i64::saturating_add))
+    }
+
     /// The greatest known age of an unread record. `None` if the lag in records is unknown.
     pub fn lag_ms(&self) -> Option<i64> {
         match self.lag()? {

@@ -36,6 +36,21 @@ fn a_member_that_has_never_committed_is_not_known_to_be_well() {
 }
 
 #[test]
+fn scripts_get_the_lag_of_the_partitions_with_a_commit() {
+    let (user, _broker) = User::with_broker("--topic t:2");
+    user.succeed("seq 5 | kt produce t -p 0 && kt groups reset g --topic t:0 --to-earliest --execute");
+    let totals = || user.run("kt lag --jq '.[] | [.lag, .known_lag]'").out();
+    let is_shown = || user.run("kt lag -o table").out().contains("KNOWN-LAG");
+
+    assert_eq!(totals(), "[5,5]\n");
+    assert!(!is_shown());
+
+    user.succeed("seq 3 | kt produce t -p 1");
+    assert_eq!(totals(), "[null,5]\n");
+    assert!(is_shown());
+}
+
+#[test]
 fn a_group_whose_offsets_cannot_be_fetched_does_not_vanish() {
     let (user, _broker) = User::with_broker("--topic t");
     user.succeed("kt consumer-groups reset-offsets g --topic t --to-latest --execute && kt status");

@@ -79,6 +79,10 @@ pub struct Args {
 
 const GROUP: table::Column = table::text("group", "id of the group");
 const LAG: table::Column = table::number("lag", "unread records, null if not known").always_shown();
+const KNOWN_LAG: table::Column = table::number(
+    "known_lag",
+    "unread records, without the partitions whose lag is unknown",
+);
 const LOST: table::Column = table::number("lost", "how many of the unread records have been deleted");
 const LAG_MS: table::Column = table::duration("lag_ms", "age of the oldest unread record");
 const RATE: table::Column = table::number("rate", "records read in a second");
@@ -98,6 +102,7 @@ pub static GROUPS: Shape = Shape {
         table::text("reason", "what is wrong with its worst partition").below_if_narrow(),
         LOST,
         table::text("type", "consumer, share or streams"),
+        KNOWN_LAG,
     ],
 };
 
@@ -174,14 +179,14 @@ pub async fn run(ui: &mut Ui, session: &Session, mut args: Args) -> CliResult {
     if args.watch {
         ui.stop_at_closed_pipe();
         loop {
-            sheet(&report, args.partitions).print(ui)?;
+            sheet(ui, &report, args.partitions).print(ui)?;
             report.gaps.iter().try_for_each(|gap| ui.print_err(gap))?;
             ui.flush()?;
             tokio::time::sleep(watch_interval).await;
             report = round().await?;
         }
     }
-    ui.announce(|ui| sheet(&report, args.partitions).print(ui))?;
+    ui.announce(|ui| sheet(ui, &report, args.partitions).print(ui))?;
     if ui.shows_tables() && report.groups.iter().any(|group| group.is_healthy() == Truth::No) {
         let status = ui.suggestion("status");
         ui.add_hints([format!(
@@ -237,13 +242,21 @@ fn problems(report: &Report, args: &Args) -> Vec<String> {
     problems
 }
 
-fn sheet(report: &Report, by_partition: bool) -> Sheet {
-    let (groups, now_ms) = (report.by_urgency().into_iter(), report.time_ms);
-    match by_partition {
-        true => Sheet::of(
+fn sheet(ui: &Ui, report: &Report, by_partition: bool) -> Sheet {
+    let groups = report.by_urgency().into_iter();
+    let now_ms = report.time_ms;
+    if by_partition {
+        return Sheet::of(
             &PARTITIONS,
             groups.flat_map(|group| rows::partition_lags(group, now_ms)),
-        ),
-        false => Sheet::of(&GROUPS, groups.map(|group| rows::group_lag(group, now_ms))),
+        );
     }
+
+    let mut sheet = Sheet::of(&GROUPS, groups.map(|group| rows::group_lag(group, now_ms)));
+
+    let repeats_lag = report.groups.iter().all(|group| group.known_lag() == group.lag());
+    if repeats_lag && matches!(ui.format(), Format::Table | Format::Kafka) {
+        sheet.remove_column(KNOWN_LAG.name);
+    }
+    sheet
 }
