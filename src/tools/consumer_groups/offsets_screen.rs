@@ -57,7 +57,7 @@ pub(super) fn print_with_unlisted(
 struct TotalLag {
     /// `None` if no partition has a known lag.
     records: Option<i64>,
-    /// The partitions without a commit, or without an end offset.
+    /// The partitions without a commit or an end offset, and those with a commit beyond their end.
     unknown_partitions: usize,
 }
 
@@ -69,9 +69,8 @@ fn total_lags(sheet: &Sheet) -> BTreeMap<String, TotalLag> {
         let total = totals.entry(text(&row, "group").to_owned()).or_default();
 
         match row["lag"].as_i64() {
-            // An offset beyond the end of one partition does not make up for the lag in another.
-            Some(lag) => *total.records.get_or_insert(0) += lag.max(0),
-            None => total.unknown_partitions += 1,
+            Some(lag @ 0..) => *total.records.get_or_insert(0) += lag,
+            Some(_) | None => total.unknown_partitions += 1,
         }
     }
     totals

@@ -4,6 +4,7 @@ use kt_formats::wire::messages::offset_commit_request::{OffsetCommitRequestParti
 use kt_formats::wire::messages::{GroupId, OffsetCommitRequest, OffsetFetchRequest, TopicName};
 
 use crate::support::broker::Broker;
+use crate::support::terminal::{StartedBy, screen};
 use crate::support::user::{LIMIT, User};
 use crate::support::wait_until;
 use crate::support::wire::{group_coordinator, text};
@@ -228,4 +229,13 @@ fn a_backup_invents_no_offsets() {
         "t,1,0"
     );
     user.fail("kt groups describe g -t t:1", "without partitions");
+}
+
+#[test]
+fn a_commit_beyond_the_end_is_no_total_lag_of_zero() {
+    let (user, _broker) = User::with_broker("--topic t:1");
+    commit(&user, -1);
+
+    let shown = screen(user.command("kt groups describe g"), (80, 100), StartedBy::Script);
+    assert!(shown.contains("total lag: unknown"), "{shown}");
 }
