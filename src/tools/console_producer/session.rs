@@ -397,6 +397,8 @@ impl Session<'_> {
                 ui.print_err(
                     "the transaction may have been committed; check the topic before you send its records again",
                 )?;
+            } else if !commits {
+                ui.print_err("no record was committed")?;
             }
             return Err(e.into());
         }
