@@ -180,7 +180,8 @@ impl<'a> Run<'a> {
         drop(bar);
         self.print(ui)?;
         let records: i64 = self.rows.values().map(|row| row.records).sum();
-        let progress = format!("{records} records were copied; the same command resumes from there");
+        let copied = if records == 1 { "record was" } else { "records were" };
+        let progress = format!("{records} {copied} copied; the same command resumes from there");
         shutdown::report_progress({
             let progress = progress.clone();
             move || progress.clone()

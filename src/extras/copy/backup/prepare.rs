@@ -110,7 +110,10 @@ impl Prepared {
                 return Err(unsuitable_location(place, &why));
             }
             Some((found, _)) if found.settings != empty_manifest.settings => {
-                let why = format!("was made with other options: '{}'", found.settings);
+                let why = match found.settings.as_str() {
+                    "" => "was made with other options: it has no range, filter or mask".to_owned(),
+                    settings => format!("was made with other options: '{settings}'"),
+                };
                 return Err(unsuitable_location(place, &why));
             }
             Some((found, revision)) => (found, Some(revision)),
