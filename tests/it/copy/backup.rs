@@ -299,6 +299,27 @@ fn a_tombstone_that_compaction_has_removed_is_backed_up_all_the_same() {
 }
 
 #[test]
+fn a_filter_does_not_drop_the_tombstone_that_a_backup_has_missed() {
+    let sides = Sides::new("", "");
+    let user = &sides.from;
+    let nightly = "kt backup create b --filter value=eu";
+    user.succeed(&format!(
+        "kt topics create t --config cleanup.policy=compact --config delete.retention.ms=0 && \
+         printf 'gone:eu\\nkept:eu\\n' | kt produce t -K : && {nightly}"
+    ));
+
+    user.succeed(
+        "echo gone: | kt produce t -K : --null '' && kt broker-ctl compact t && \
+         echo other:us | kt produce t -K : && kt broker-ctl compact t",
+    );
+    user.warn(nightly, "tombstones of 1 key");
+    user.succeed("kt backup verify b && kt backup restore b --to there");
+
+    let records = sides.to.succeed(r#"kt consume t --jq '"\(.key)=\(.value)"' | xargs"#);
+    assert_eq!(records, "gone=eu kept=eu gone=null\n");
+}
+
+#[test]
 fn a_run_with_the_key_adds_the_tombstones_that_earlier_runs_have_passed() {
     let sides = Sides::new("", "");
     let user = &sides.from;

@@ -183,17 +183,61 @@ fn a_filter_brings_no_deleted_key_back() {
 
 #[test]
 fn a_topic_that_is_new_to_a_filtered_copy_needs_no_earlier_tombstones() {
-    let sides = Sides::new("--topic t1:3:1:cleanup.policy=compact", "");
+    let sides = Sides::new(
+        "--topic t1:3:1:cleanup.policy=compact --topic t2:3:1:cleanup.policy=compact",
+        "",
+    );
     let user = &sides.from;
-    let copy = "--topic 't.*' --filter '.keys > 2'";
-    user.succeed(r#"echo 'x:{"keys":3}' | kt produce t1 -K : -p 2"#);
-    sides.copy(copy);
+    user.succeed(r#"echo 'x:{"a":3}' | kt produce t1 -K : -p 2"#);
+    sides.copy("--topic t1 --filter '.a > 2'");
 
-    user.succeed("kt topics create t2 --partitions 3 --config cleanup.policy=compact");
-    user.succeed(r#"printf 'x:{"keys":1}\nx:\ny:{"keys":4}\n' | kt produce t2 -K : --null ''"#);
-    sides.copy(copy);
-    assert_eq!(sides.to.values("t2"), r#"{"keys":4}"#);
+    let both = "--topic t1 --topic t2 --filter '.a > 2'";
+    user.succeed(r#"printf 'x:{"a":1}\nx:\ny:{"a":4}\n' | kt produce t2 -K : --null ''"#);
+    assert_eq!(sides.copy(both), 1);
 
     user.succeed("kt produce t1 -k x --tombstone");
-    user.fail(&format!("kt copy --to there {copy}"), "compacted partition t1-2");
+    user.fail(&format!("kt copy --to there {both}"), "tombstones of partition t1-2");
+}
+
+#[test]
+fn a_filter_drops_no_tombstone_of_a_key_that_another_copy_has_brought() {
+    let sides = Sides::new("--topic t:1:1:cleanup.policy=compact", "");
+    let user = &sides.from;
+    user.succeed("echo x:apple | kt produce t -K :");
+    sides.copy("--topic t");
+
+    user.succeed("kt produce t -k x --tombstone");
+    user.fail("kt copy --to there --topic t --filter value~^app", "by key instead");
+    assert_eq!(sides.copy("--topic t --filter key=x"), 1);
+}
+
+#[test]
+fn a_following_copy_stops_before_a_tombstone_that_its_filter_drops() {
+    let sides = Sides::new("--topic t:1:1:cleanup.policy=compact", "");
+    let user = &sides.from;
+    user.succeed("echo x:1 | kt produce t -K :");
+    let copy = "kt copy --to there --topic t --filter 'header.op!=delete'";
+    user.succeed(copy);
+
+    let mut following = user.start(&format!("{copy} --follow"));
+    following.wait_for("resuming");
+    user.succeed("kt produce t -k x --tombstone -H op=delete");
+
+    assert_eq!(following.finish().0, 1);
+    user.fail(copy, "filter 'header.op!=delete' drops tombstones");
+}
+
+#[test]
+fn a_topic_whose_policy_is_hidden_may_be_compacted() {
+    let (user, _broker) = User::with_broker(
+        "--topic t:1:1:cleanup.policy=compact --override super.users=User:nobody \
+         --override allow.everyone.if.no.acl.found=true",
+    );
+    user.succeed(r#"printf 'x:{"a":1}\ny:{"a":2}\nx:\n' | kt produce t -K : --null ''"#);
+    user.succeed("kt acls add --topic t --allow-principal User:ANONYMOUS --operation Read");
+    let copy = format!("kt copy --to {} t --rename new --accept open-topic", user.servers);
+
+    user.fail("kt backup create b --filter value.a=1", "--accept revived-keys");
+    user.fail(&format!("{copy} --filter value.a=1"), "--accept revived-keys");
+    user.succeed("kt backup create b --filter value.a=2");
 }

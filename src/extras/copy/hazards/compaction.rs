@@ -6,7 +6,6 @@ use std::hash::{BuildHasher, RandomState};
 use kt_client::wording::list;
 use kt_ops::harm::{Harm, HarmId};
 
-use super::filtered_tombstones;
 use crate::accounting::ranges::Ranges;
 use crate::cluster::{self, configs::CLEANUP_POLICY};
 use crate::error::Result;
@@ -30,7 +29,6 @@ pub(super) async fn check(
     }
 
     check_partition_counts(read_plan, target)?;
-    filtered_tombstones::check(read_plan, |topic| target.cleanups[topic].is_compacted).await?;
     check_missed_tombstones(read_plan)
 }
 

@@ -1,6 +1,7 @@
 //! Refuses filters that select a value of a compacted topic, but not the tombstone that has deleted it.
 //!
-//! Copying all tombstones instead would disclose the keys that the filters leave out.
+//! Copying all tombstones instead would disclose the keys that the filters leave out. [`check`] searches the planned
+//! ranges before the first write. A run that follows its source has a [`Watch`] for the records that come later.
 
 use std::collections::HashMap;
 use std::hash::{BuildHasher, RandomState};
@@ -12,47 +13,127 @@ use kt_ops::records::{Filter, Received, Record};
 use crate::error::Result;
 use crate::planning::read_plan::ReadPlan;
 use crate::transfer::sink::{OffsetRange, SourcePartition};
+use crate::transfer::source::FetchedBatches;
 
 /// Partitions are searched together, to save round trips, until they have so many offsets. Each key takes memory.
 const OFFSETS_PER_SCAN: i64 = 2_000_000;
 
-pub(super) async fn check(read_plan: &ReadPlan, is_compacted: impl Fn(usize) -> bool) -> Result {
+/// Whether a topic's tombstones delete keys. It is unknown without the permission to describe the topic's configs.
+pub(super) type IsCompacted = Truth<()>;
+
+/// A tombstone that the target needs, and that a filter drops.
+struct Dropped<'a> {
+    partition: SourcePartition,
+    filter: &'a Filter,
+}
+
+/// Stops a run that follows its source before it passes a tombstone that the filters drop.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Watch {
+    /// For each partition that may be compacted, the offset at which the search has ended.
+    searched_ends: HashMap<SourcePartition, i64>,
+}
+
+impl Watch {
+    pub fn check(&mut self, read_plan: &ReadPlan, partition: SourcePartition, fetched: &FetchedBatches) -> Result {
+        let Some(&searched_end) = self.searched_ends.get(&partition) else {
+            return Ok(());
+        };
+
+        let mut at_fault = None;
+        fetched.visit(|record| {
+            let is_tombstone = record.key.is_some() && record.value.is_none();
+
+            if is_tombstone && record.offset >= searched_end && at_fault.is_none() {
+                at_fault = Record::of(&fetched.partition, record, |record| {
+                    filter_that_drops(read_plan, &record.received)
+                });
+            }
+        })?;
+        let Some(filter) = at_fault else { return Ok(()) };
+
+        refuse(read_plan, &Dropped { partition, filter })?;
+
+        // The user has accepted it, and is not asked again.
+        self.searched_ends.clear();
+        Ok(())
+    }
+}
+
+pub(super) async fn check(read_plan: &ReadPlan, is_compacted: impl Fn(usize) -> IsCompacted) -> Result<Watch> {
     let options = &read_plan.options;
     let filters = &options.selection.filters;
     if filters.iter().all(Filter::is_about_key) || !options.checks(HarmId::REVIVED_KEYS) {
-        return Ok(());
+        return Ok(Watch::default());
     }
 
     let mut ranges = read_plan.to_read.ranges.clone();
-    ranges.retain(|range| is_compacted(range.partition.topic));
+    ranges.retain(|range| is_compacted(range.partition.topic) != Truth::No);
 
-    // A run that follows its source cannot look at the tombstones that are still to come.
-    let at_risk = if options.follows && filters.iter().any(drops_tombstones) {
-        ranges.first().map(|range| range.partition)
+    // Such a run would stop at the first tombstone that is still to come.
+    let is_certain = |range: &&OffsetRange| is_compacted(range.partition.topic) == Truth::Yes;
+    let dropped = if options.follows
+        && let Some(range) = ranges.iter().find(is_certain)
+        && let Some(filter) = filters.iter().find(|filter| drops(filter, &Received::default()))
+    {
+        let partition = range.partition;
+        Some(Dropped { partition, filter })
     } else {
-        search(read_plan, ranges).await?
+        search(read_plan, &ranges).await?
     };
-    let Some(partition) = at_risk else { return Ok(()) };
 
-    options.permit(Harm::new(
-        HarmId::REVIVED_KEYS,
-        format!(
-            "--filter selects values of the compacted partition {} but not their tombstones, so deleted keys could \
-             come back",
-            partition.named(&read_plan.topics)
-        ),
-        "replace the filter by a jq condition that also selects null, such as '. == null or .total > 10'. Otherwise \
-         skip the topic with --exclude",
-    ))
+    if let Some(dropped) = dropped {
+        refuse(read_plan, &dropped)?;
+        return Ok(Watch::default());
+    }
+
+    let watched = ranges.iter().filter(|_| options.follows);
+    Ok(Watch {
+        searched_ends: watched.map(|range| (range.partition, range.offsets.end)).collect(),
+    })
 }
 
-fn drops_tombstones(filter: &Filter) -> bool {
-    !filter.is_about_key() && filter.evaluate(&Received::default()) != Truth::Yes
+fn refuse(read_plan: &ReadPlan, &Dropped { partition, filter }: &Dropped<'_>) -> Result {
+    let effect = format!(
+        "filter '{}' drops tombstones of partition {}, so deleted keys could come back",
+        filter.text(),
+        partition.named(&read_plan.topics)
+    );
+
+    let other_filter = if filter.parses_value() {
+        "replace it by a jq condition that also selects null, such as '. == null or .total > 10'"
+    } else {
+        "filter by key instead"
+    };
+    let is_to_backup = read_plan.limits.is_none();
+    let safe_way = if is_to_backup {
+        format!("{other_filter}, and begin a new backup. Otherwise skip the topic with --exclude")
+    } else {
+        format!("{other_filter}. Otherwise skip the topic with --exclude")
+    };
+
+    read_plan
+        .options
+        .permit(Harm::new(HarmId::REVIVED_KEYS, effect, safe_way))
 }
 
-/// Returns a partition in which the filters drop a tombstone that the target needs.
-async fn search(read_plan: &ReadPlan, ranges: Vec<OffsetRange>) -> Result<Option<SourcePartition>> {
-    let mut ranges = ranges.into_iter().filter(|range| !range.offsets.is_empty()).peekable();
+fn drops(filter: &Filter, tombstone: &Received<'_>) -> bool {
+    !filter.is_about_key() && filter.evaluate(tombstone) != Truth::Yes
+}
+
+/// Returns `None` if the tombstone is copied, or if its key is not selected at all.
+fn filter_that_drops<'a>(read_plan: &'a ReadPlan, tombstone: &Received<'_>) -> Option<&'a Filter> {
+    let filters = &read_plan.options.selection.filters;
+    let rejects_key = |filter: &Filter| filter.is_about_key() && filter.evaluate(tombstone) == Truth::No;
+    if filters.iter().any(rejects_key) {
+        return None;
+    }
+
+    filters.iter().find(|filter| drops(filter, tombstone))
+}
+
+async fn search<'a>(read_plan: &'a ReadPlan, ranges: &[OffsetRange]) -> Result<Option<Dropped<'a>>> {
+    let mut ranges = ranges.iter().filter(|range| !range.offsets.is_empty()).peekable();
 
     while ranges.peek().is_some() {
         let mut together = Vec::new();
@@ -61,21 +142,21 @@ async fn search(read_plan: &ReadPlan, ranges: Vec<OffsetRange>) -> Result<Option
             && let Some(range) = ranges.next()
         {
             offsets += range.offsets.end - range.offsets.start;
-            together.push(range);
+            together.push(range.clone());
         }
 
-        if let Some(partition) = scan(read_plan, &together).await? {
-            return Ok(Some(partition));
+        if let Some(dropped) = scan(read_plan, &together).await? {
+            return Ok(Some(dropped));
         }
     }
     Ok(None)
 }
 
-/// The target needs the tombstone of a key that this run copies, or that an earlier run may have copied.
-async fn scan(read_plan: &ReadPlan, ranges: &[OffsetRange]) -> Result<Option<SourcePartition>> {
+/// The target needs the tombstone of a key that this run copies, or that it may have got earlier.
+async fn scan<'a>(read_plan: &'a ReadPlan, ranges: &[OffsetRange]) -> Result<Option<Dropped<'a>>> {
     let selection = &read_plan.options.selection;
 
-    // For each key with a copied value, whether the source has deleted it since.
+    // For each key with a copied value, the filter that has dropped its tombstone since.
     let mut partitions = HashMap::new();
     let hasher = RandomState::new();
 
@@ -84,7 +165,7 @@ async fn scan(read_plan: &ReadPlan, ranges: &[OffsetRange]) -> Result<Option<Sou
             let Some(key) = record.key.map(|key| hasher.hash_one(key)) else {
                 return;
             };
-            let (name, is_deleted) = partitions
+            let (name, keys) = partitions
                 .entry(partition)
                 .or_insert_with(|| (partition.named(&read_plan.topics), HashMap::new()));
 
@@ -92,24 +173,28 @@ async fn scan(read_plan: &ReadPlan, ranges: &[OffsetRange]) -> Result<Option<Sou
                 let received = &record.received;
 
                 if selection.evaluate(received) == Truth::Yes {
-                    is_deleted.insert(key, false);
-                } else if received.value.is_none()
-                    && (is_deleted.contains_key(&key) || may_have_been_copied(read_plan, partition, received))
-                {
-                    is_deleted.insert(key, true);
+                    keys.insert(key, None);
+                } else if received.value.is_none() && (keys.contains_key(&key) || has_copies(read_plan, partition)) {
+                    keys.insert(key, filter_that_drops(read_plan, received));
                 }
             });
         })
         .await?;
 
-    partitions.retain(|_, (_, is_deleted)| is_deleted.values().any(|is_deleted| *is_deleted));
-    Ok(partitions.into_keys().min())
+    let dropped = partitions.into_iter().filter_map(|(partition, (_, keys))| {
+        let filter = keys.into_values().flatten().next()?;
+        Some(Dropped { partition, filter })
+    });
+    Ok(dropped.min_by_key(|dropped| dropped.partition))
 }
 
-/// Whether an earlier run may have copied a value of this tombstone's key.
-fn may_have_been_copied(read_plan: &ReadPlan, partition: SourcePartition, tombstone: &Received<'_>) -> bool {
-    let filters = &read_plan.options.selection.filters;
-    let mut of_key = filters.iter().filter(|filter| filter.is_about_key());
+/// Whether an earlier run, or a copy with other options, may have brought records of a partition to the target.
+fn has_copies(read_plan: &ReadPlan, partition: SourcePartition) -> bool {
+    let to_read = &read_plan.to_read;
 
-    read_plan.to_read.resumed.contains(&partition) && of_key.all(|filter| filter.evaluate(tombstone) != Truth::No)
+    to_read.resumed.contains(&partition)
+        || to_read
+            .present
+            .get(&partition)
+            .is_some_and(|present| present.copied_end > 0)
 }

@@ -14,7 +14,7 @@
 
 mod compaction;
 pub(crate) mod exclusions;
-mod filtered_tombstones;
+pub(crate) mod filtered_tombstones;
 mod groups;
 pub(crate) mod masks;
 mod newer_keys;
@@ -24,12 +24,15 @@ mod retention;
 use std::collections::{BTreeMap, HashMap};
 
 use kt_client::admin::{IsolationLevel, OffsetSpec};
+use kt_formats::check::Truth;
 use kt_ops::words::count;
 
+use self::filtered_tombstones::IsCompacted;
 use crate::accounting::ranges::Ranges;
 use crate::backup::Pruned;
 use crate::compare::digests::Log;
 use crate::error::Result;
+use crate::inventory::TopicDetails;
 use crate::options::{Options, Start};
 use crate::planning::read_plan::{OffsetsToRead, ReadPlan};
 use crate::transfer::shape::Shaper;
@@ -54,13 +57,35 @@ pub(crate) async fn of_backup(
     notify: &dyn Fn(&str),
 ) -> Result<Vec<String>> {
     groups::drop_if_outputs_are_cut(read_plan, notify).await?;
-    filtered_tombstones::check(read_plan, |topic| read_plan.facts[topic].tombstone_ms().is_some()).await?;
+
+    let is_compacted = |topic| is_compacted_in_source(&read_plan.facts[topic]);
+    read_plan.to_read.tombstone_watch = filtered_tombstones::check(read_plan, is_compacted).await?;
 
     let mut losses = Pruned::losses(&target.expiring(read_plan), "--keep");
     if let Some(before_ms) = target.keeps_from_ms() {
         losses.extend(expired_on_arrival(read_plan, before_ms).await?);
     }
     Ok(losses)
+}
+
+fn is_compacted_in_source(details: &TopicDetails) -> IsCompacted {
+    match details.cleanup {
+        Some(cleanup) => Truth::known(cleanup.tombstone_ms.is_some()),
+        None => Truth::Unknown(()),
+    }
+}
+
+/// If the user cannot read one of the two policies, the target is taken to be meant like the source.
+fn is_compacted_in_target(read_plan: &ReadPlan, target: &cluster::Prepared, topic: usize) -> IsCompacted {
+    let is_known = !target.are_configs_hidden[topic] && read_plan.facts[topic].cleanup.is_some();
+
+    if target.cleanups[topic].is_compacted {
+        Truth::Yes
+    } else if is_known {
+        Truth::No
+    } else {
+        is_compacted_in_source(&read_plan.facts[topic])
+    }
 }
 
 /// Counts the records that this run copies, and then prunes. Those that share a file with newer ones stay.
@@ -110,6 +135,9 @@ pub(crate) async fn of_cluster(
     let mut losses = retention::check(read_plan, target, notify).await?;
     compaction::check(read_plan, target, &foreign).await?;
     groups::check(read_plan, target).await?;
+
+    let is_compacted = |topic| is_compacted_in_target(read_plan, target, topic);
+    read_plan.to_read.tombstone_watch = filtered_tombstones::check(read_plan, is_compacted).await?;
 
     let options = &read_plan.options;
     let shapers = shapers_with_offsets(read_plan);

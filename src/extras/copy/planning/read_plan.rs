@@ -12,6 +12,7 @@ use crate::accounting::account::Account;
 use crate::accounting::ranges::Ranges;
 use crate::accounting::shortfall::Shortfall;
 use crate::catalog::SchemaTranslator;
+use crate::hazards::filtered_tombstones::Watch;
 use crate::inventory::{Topic, TopicDetails};
 use crate::options::Options;
 use crate::planning::tombstones::MissedTombstones;
@@ -86,6 +87,8 @@ pub(crate) struct OffsetsToRead {
     pub are_masks_checked: bool,
     /// The tombstones that a backup has missed, and gets in this run.
     pub missed_tombstones: HashMap<SourcePartition, MissedTombstones>,
+    /// The partitions in which the filters must drop no tombstone that arrives during the run.
+    pub tombstone_watch: Watch,
     /// The keys that an earlier restore has brought back, and that this one deletes before it adds records.
     pub revived_keys: HashMap<SourcePartition, MissedTombstones>,
 }

@@ -44,21 +44,28 @@ pub(crate) struct MissedTombstones {
 }
 
 impl MissedTombstones {
-    /// Returns the same records, and a tombstone at each free offset as long as there are keys left.
-    pub fn fill_holes(&mut self, fetched: &FetchedBatches) -> Result<FetchedBatches> {
+    /// Returns the same records, and a tombstone at each free offset as long as there are keys left. `added` gets the
+    /// offsets of those tombstones.
+    pub fn fill_holes(&mut self, fetched: &FetchedBatches, added: &mut Ranges) -> Result<FetchedBatches> {
+        let mut tombstone_at = |offset| {
+            let batch = self.next_batch(offset)?;
+            added.insert(offset..offset + 1);
+            Some(batch)
+        };
+
         // Each record gets a batch of its own, and the shaper joins them.
         let mut batches = Vec::new();
         let mut next_offset = fetched.offsets.start;
 
         fetched.visit(|record| {
-            batches.extend((next_offset..record.offset).map_while(|offset| self.next_batch(offset)));
+            batches.extend((next_offset..record.offset).map_while(&mut tombstone_at));
 
             let mut builder = builder_at(record.offset);
             builder.append_record(record);
             batches.push(builder.build());
             next_offset = record.offset + 1;
         })?;
-        batches.extend((next_offset..fetched.offsets.end).map_while(|offset| self.next_batch(offset)));
+        batches.extend((next_offset..fetched.offsets.end).map_while(tombstone_at));
 
         Ok(FetchedBatches {
             partition: fetched.partition.clone(),

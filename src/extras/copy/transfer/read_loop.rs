@@ -30,11 +30,13 @@ use tokio::time::Instant;
 use self::groups::GroupOffsets;
 use crate::accounting::account::{Account, Ids};
 use crate::accounting::purges;
+use crate::accounting::ranges::Ranges;
 use crate::accounting::shortfall::Shortfall;
 use crate::backup::Pruned;
 use crate::catalog::SchemaTranslator;
 use crate::cluster::survey;
 use crate::error::{Error, Result, refused};
+use crate::hazards::filtered_tombstones::Watch;
 use crate::hazards::masks;
 use crate::inventory::{Topic, TopicDetails};
 use crate::options::Handover;
@@ -116,6 +118,7 @@ pub(crate) struct ReadLoop<'a> {
     are_masks_checked: bool,
     /// The tombstones that are yet to be written.
     missed_tombstones: HashMap<SourcePartition, MissedTombstones>,
+    tombstone_watch: Watch,
 }
 
 /// Returns when the rate limit allows the next write, after a write of `bytes` that was allowed at `allowed_at`.
@@ -171,6 +174,7 @@ impl<'a> ReadLoop<'a> {
             unexplained_deletions: Vec::new(),
             are_masks_checked: read_plan.to_read.are_masks_checked,
             missed_tombstones: read_plan.to_read.missed_tombstones.clone(),
+            tombstone_watch: read_plan.to_read.tombstone_watch.clone(),
             handover,
         }
     }
@@ -339,21 +343,25 @@ impl<'a> ReadLoop<'a> {
 
     /// Turns fetched batches into pieces, and updates the account of their partition.
     fn shape_and_account(&mut self, from: SourcePartition, fetched: &FetchedBatches) -> Result<Vec<Piece>> {
+        self.tombstone_watch.check(self.read_plan, from, fetched)?;
+
         let options = &self.read_plan.options;
         let mut mask_hits = vec![false; options.masks.len()];
         let mut account = self.accounts[&from].clone();
         account.observe(fetched);
 
         let mut completed = None;
+        let mut added = Ranges::default();
         if let Some(missed) = self.missed_tombstones.get_mut(&from) {
-            completed = Some(missed.fill_holes(fetched)?);
+            completed = Some(missed.fill_holes(fetched, &mut added)?);
 
             if missed.keys.is_empty() {
                 self.missed_tombstones.remove(&from);
                 account.may_lack_tombstones = false;
             }
         }
-        let pieces = self.shapers[from.topic].shape(completed.as_ref().unwrap_or(fetched), &mut mask_hits)?;
+        let completed = completed.as_ref().unwrap_or(fetched);
+        let pieces = self.shapers[from.topic].shape_with_added(completed, &added, &mut mask_hits)?;
 
         // A copy that follows its source may have begun without any record on which to try its masks.
         if !self.are_masks_checked && pieces.iter().any(|piece| piece.batch.is_some()) {

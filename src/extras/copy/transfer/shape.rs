@@ -143,6 +143,8 @@ struct OpenBatch {
 struct PieceBuilder<'a> {
     shaper: &'a Shaper<'a>,
     fetched: &'a FetchedBatches,
+    /// The offsets of the records that are selected whatever the rules say.
+    added: &'a Ranges,
     /// Whether each mask has found its field.
     mask_hits: &'a mut [bool],
     open: Option<OpenBatch>,
@@ -187,9 +189,21 @@ impl<'a> Shaper<'a> {
     ///
     /// Fails if a record cannot be read, filtered, masked or translated, or is too large.
     pub fn shape(&self, fetched: &FetchedBatches, mask_hits: &mut [bool]) -> Result<Vec<Piece>> {
+        self.shape_with_added(fetched, &Ranges::default(), mask_hits)
+    }
+
+    /// Like [`Self::shape`], but keeps the records at the offsets `added`. Those are tombstones for keys that the target
+    /// already has, so no filter may drop them.
+    pub fn shape_with_added(
+        &self,
+        fetched: &FetchedBatches,
+        added: &Ranges,
+        mask_hits: &mut [bool],
+    ) -> Result<Vec<Piece>> {
         let mut builder = PieceBuilder {
             shaper: self,
             fetched,
+            added,
             mask_hits,
             open: None,
             pieces: Vec::new(),
@@ -318,7 +332,7 @@ impl PieceBuilder<'_> {
             && self.shaper.times.contains(record.timestamp)
             && !self.is_in_target(record.offset)
             && self.matches_filters(record)?;
-        if !is_selected {
+        if !is_selected && !self.added.contains(record.offset) {
             return Ok(RuleOutcome::Dropped);
         }
 

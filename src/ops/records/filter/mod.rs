@@ -264,7 +264,10 @@ impl Filter {
 
     /// Remembers whether any record has had the filter's field, for the note of [`Self::unseen_fields`].
     fn note_field_presence(&self, record: &Received<'_>) {
-        if !self.has_seen_field.load(Relaxed) {
+        // A tombstone does not show whether its topic's values have the field.
+        let is_telling = record.value.is_some() || !matches!(self.condition.field, Field::Inside(Part::Value, _));
+
+        if is_telling && !self.has_seen_field.load(Relaxed) {
             self.was_tried.store(true, Relaxed);
             self.has_seen_field
                 .fetch_or(self.condition.field.is_in(record), Relaxed);
@@ -348,6 +351,11 @@ impl Filter {
             self.condition.field,
             Field::Whole(Part::Key) | Field::Inside(Part::Key, _)
         )
+    }
+
+    /// Whether the filter reads the value as JSON, so that a jq condition can replace it.
+    pub fn parses_value(&self) -> bool {
+        matches!(self.condition.test, Test::Jq(_)) || matches!(self.condition.field, Field::Inside(Part::Value, _))
     }
 
     /// Splits the filter's text into its field and the rest, such as `value.total` and `>=10`.
