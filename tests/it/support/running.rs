@@ -7,8 +7,7 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
 use std::thread;
 use std::time::{Duration, Instant};
 
-/// Far more than anything takes, even on a busy machine.
-const LIMIT: Duration = Duration::from_secs(60);
+use super::user::LIMIT;
 
 /// Killed when dropped.
 #[derive(Debug)]
