@@ -207,8 +207,42 @@ fn a_filter_drops_no_tombstone_of_a_key_that_another_copy_has_brought() {
     sides.copy("--topic t");
 
     user.succeed("kt produce t -k x --tombstone");
-    user.fail("kt copy --to there --topic t --filter value~^app", "by key instead");
+    user.fail("kt copy --to there --topic t --filter value~^app", "keys instead");
     assert_eq!(sides.copy("--topic t --filter key=x"), 1);
+}
+
+#[test]
+fn a_dropped_tombstone_matters_only_if_the_target_has_its_key() {
+    let sides = Sides::new("--topic t:1:1:cleanup.policy=compact", "");
+    let user = &sides.from;
+    let copy = "kt copy --to there --topic t --filter value=eu";
+    let nightly = format!("{copy} && kt backup create b --filter value=eu");
+    user.succeed(&format!(r"printf 'x:eu\ny:us\n' | kt produce t -K : && {nightly}"));
+
+    user.succeed(&format!("kt produce t -k y --tombstone && {nightly}"));
+
+    user.succeed("kt produce t -k x --tombstone");
+    user.fail(
+        &format!("KT_JOURNAL=elsewhere {copy} --partition 0 --offset 3"),
+        "--accept revived-keys",
+    );
+    user.fail("kt backup create b --filter value=eu", "--accept revived-keys");
+}
+
+#[test]
+fn a_copy_with_other_options_notices_a_tombstone_that_compaction_has_removed() {
+    let sides = Sides::new("", "");
+    let user = &sides.from;
+    user.succeed(
+        "kt topics create t --config cleanup.policy=compact --config delete.retention.ms=0 && \
+         printf 'gone:1\\nkept:1\\n' | kt produce t -K : && kt copy --to there --topic t",
+    );
+
+    user.succeed(
+        "kt produce t -k gone --tombstone && kt broker-ctl compact t && \
+         echo new:1 | kt produce t -K : && kt broker-ctl compact t",
+    );
+    user.fail("kt copy --to there --topic t --filter key~.", "keeps 1 key");
 }
 
 #[test]
@@ -224,7 +258,7 @@ fn a_following_copy_stops_before_a_tombstone_that_its_filter_drops() {
     user.succeed("kt produce t -k x --tombstone -H op=delete");
 
     assert_eq!(following.finish().0, 1);
-    user.fail(copy, "filter 'header.op!=delete' drops tombstones");
+    user.fail(copy, "filter 'header.op!=delete' would drop tombstones");
 }
 
 #[test]
@@ -240,4 +274,22 @@ fn a_topic_whose_policy_is_hidden_may_be_compacted() {
     user.fail("kt backup create b --filter value.a=1", "--accept revived-keys");
     user.fail(&format!("{copy} --filter value.a=1"), "--accept revived-keys");
     user.succeed("kt backup create b --filter value.a=2");
+}
+
+#[test]
+fn a_backup_notices_compaction_although_the_policy_is_hidden() {
+    let (user, _broker) =
+        User::with_broker("--override super.users=User:nobody --override allow.everyone.if.no.acl.found=true");
+    user.succeed(
+        "kt topics create t --config cleanup.policy=compact --config delete.retention.ms=0 && \
+         printf 'gone:1\\nkept:1\\n' | kt produce t -K : && \
+         kt acls add --topic t --allow-principal User:ANONYMOUS --operation Read --operation Write && \
+         kt backup create b",
+    );
+
+    user.succeed(
+        "echo gone: | kt produce t -K : --null '' -p 0 && kt broker-ctl compact t && \
+         echo new:1 | kt produce t -K : && kt broker-ctl compact t",
+    );
+    user.warn("kt backup create b", "tombstones of 1 key");
 }

@@ -3,13 +3,15 @@
 use std::collections::VecDeque;
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash, Hasher};
 
+use kt_client::admin::{IsolationLevel, OffsetSpec};
 use kt_formats::record::Record;
 use kt_ops::records::{Cause, Gap};
 
+use crate::cluster::survey;
 use crate::error::{Result, refused};
 use crate::inventory::Topic;
 use crate::transfer::shape::Shaper;
-use crate::transfer::sink::OffsetRange;
+use crate::transfer::sink::{OffsetRange, SourcePartition};
 use crate::transfer::source::{Scan, Source, Step};
 
 /// What a comparison keeps of one record.
@@ -38,7 +40,7 @@ fn split_schema_id(bytes: Option<&[u8]>) -> (&[u8], Option<&[u8]>) {
 }
 
 impl Digest {
-    fn of(record: &Record<'_>) -> Self {
+    pub fn of(record: &Record<'_>) -> Self {
         let (key_id, bare_key) = split_schema_id(record.key);
         let (value_id, bare_value) = split_schema_id(record.value);
         let key_hasher = BuildHasherDefault::<DefaultHasher>::new();
@@ -92,6 +94,23 @@ pub(crate) struct Digests<'a> {
 }
 
 impl<'a> Log<'a> {
+    /// All records of a partition that can be read, which excludes those behind an open transaction.
+    pub async fn committed(source: &'a Source, topics: &'a [Topic], partition: SourcePartition) -> Result<Self> {
+        let mut offsets = partition.offsets(topics);
+        if let Some(admin) = source.admin() {
+            let name = partition.named(topics);
+            let ends = survey::offsets(admin, [name.clone()], OffsetSpec::Latest, IsolationLevel::ReadCommitted);
+            offsets.end = offsets.end.min(ends.await?[&name]);
+        }
+
+        Ok(Self {
+            source,
+            topics,
+            range: OffsetRange { partition, offsets },
+            shaper: None,
+        })
+    }
+
     pub fn open(&self) -> Result<Digests<'a>> {
         let scan = self.source.scan(std::slice::from_ref(&self.range), self.topics)?;
         Ok(Digests {

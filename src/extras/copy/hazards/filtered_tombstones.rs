@@ -3,23 +3,27 @@
 //! Copying all tombstones instead would disclose the keys that the filters leave out. [`check`] searches the planned
 //! ranges before the first write. A run that follows its source has a [`Watch`] for the records that come later.
 
-use std::collections::HashMap;
-use std::hash::{BuildHasher, RandomState};
+use std::collections::{BTreeMap, HashMap, HashSet};
 
 use kt_formats::check::Truth;
 use kt_ops::harm::{Harm, HarmId};
 use kt_ops::records::{Filter, Received, Record};
 
-use crate::error::Result;
+use crate::compare::digests::{Digest, Log};
+use crate::error::{Error, Result};
+use crate::inventory::Topic;
 use crate::planning::read_plan::ReadPlan;
 use crate::transfer::sink::{OffsetRange, SourcePartition};
-use crate::transfer::source::FetchedBatches;
+use crate::transfer::source::{FetchedBatches, Source};
 
 /// Partitions are searched together, to save round trips, until they have so many offsets. Each key takes memory.
 const OFFSETS_PER_SCAN: i64 = 2_000_000;
 
 /// Whether a topic's tombstones delete keys. It is unknown without the permission to describe the topic's configs.
 pub(super) type IsCompacted = Truth<()>;
+
+/// What the target had before this run. `None` if it is a backup that is new, or that cannot be decrypted.
+type Target<'a> = Option<(&'a Source, &'a [Topic])>;
 
 /// A tombstone that the target needs, and that a filter drops.
 struct Dropped<'a> {
@@ -60,7 +64,11 @@ impl Watch {
     }
 }
 
-pub(super) async fn check(read_plan: &ReadPlan, is_compacted: impl Fn(usize) -> IsCompacted) -> Result<Watch> {
+pub(super) async fn check(
+    read_plan: &ReadPlan,
+    target: Target<'_>,
+    is_compacted: impl Fn(usize) -> IsCompacted,
+) -> Result<Watch> {
     let options = &read_plan.options;
     let filters = &options.selection.filters;
     if filters.iter().all(Filter::is_about_key) || !options.checks(HarmId::REVIVED_KEYS) {
@@ -79,7 +87,7 @@ pub(super) async fn check(read_plan: &ReadPlan, is_compacted: impl Fn(usize) -> 
         let partition = range.partition;
         Some(Dropped { partition, filter })
     } else {
-        search(read_plan, &ranges).await?
+        search(read_plan, target, &ranges).await?
     };
 
     if let Some(dropped) = dropped {
@@ -95,7 +103,7 @@ pub(super) async fn check(read_plan: &ReadPlan, is_compacted: impl Fn(usize) -> 
 
 fn refuse(read_plan: &ReadPlan, &Dropped { partition, filter }: &Dropped<'_>) -> Result {
     let effect = format!(
-        "filter '{}' drops tombstones of partition {}, so deleted keys could come back",
+        "filter '{}' would drop tombstones of partition {}, so deleted keys could come back",
         filter.text(),
         partition.named(&read_plan.topics)
     );
@@ -103,7 +111,7 @@ fn refuse(read_plan: &ReadPlan, &Dropped { partition, filter }: &Dropped<'_>) ->
     let other_filter = if filter.parses_value() {
         "replace it by a jq condition that also selects null, such as '. == null or .total > 10'"
     } else {
-        "filter by key instead"
+        "select keys instead, including the deleted ones"
     };
     let is_to_backup = read_plan.limits.is_none();
     let safe_way = if is_to_backup {
@@ -132,7 +140,11 @@ fn filter_that_drops<'a>(read_plan: &'a ReadPlan, tombstone: &Received<'_>) -> O
     filters.iter().find(|filter| drops(filter, tombstone))
 }
 
-async fn search<'a>(read_plan: &'a ReadPlan, ranges: &[OffsetRange]) -> Result<Option<Dropped<'a>>> {
+async fn search<'a>(
+    read_plan: &'a ReadPlan,
+    target: Target<'_>,
+    ranges: &[OffsetRange],
+) -> Result<Option<Dropped<'a>>> {
     let mut ranges = ranges.iter().filter(|range| !range.offsets.is_empty()).peekable();
 
     while ranges.peek().is_some() {
@@ -145,26 +157,33 @@ async fn search<'a>(read_plan: &'a ReadPlan, ranges: &[OffsetRange]) -> Result<O
             together.push(range.clone());
         }
 
-        if let Some(dropped) = scan(read_plan, &together).await? {
+        if let Some(dropped) = scan(read_plan, target, &together).await? {
             return Ok(Some(dropped));
         }
     }
     Ok(None)
 }
 
-/// The target needs the tombstone of a key that this run copies, or that it may have got earlier.
-async fn scan<'a>(read_plan: &'a ReadPlan, ranges: &[OffsetRange]) -> Result<Option<Dropped<'a>>> {
-    let selection = &read_plan.options.selection;
+/// The last record of a key that matters to the target.
+#[derive(Clone, Copy)]
+enum LastRecord<'a> {
+    Copied,
+    /// This filter drops the tombstone of a value that this run copies.
+    DroppedAfterCopy(&'a Filter),
+    /// This filter drops a tombstone, which is needed only if the target already has the key.
+    Dropped(&'a Filter),
+}
 
-    // For each key with a copied value, the filter that has dropped its tombstone since.
-    let mut partitions = HashMap::new();
-    let hasher = RandomState::new();
+async fn scan<'a>(read_plan: &'a ReadPlan, target: Target<'_>, ranges: &[OffsetRange]) -> Result<Option<Dropped<'a>>> {
+    let selection = &read_plan.options.selection;
+    let mut partitions = BTreeMap::new();
 
     read_plan
         .visit_unfiltered(ranges, |partition, record| {
-            let Some(key) = record.key.map(|key| hasher.hash_one(key)) else {
+            if record.key.is_none() {
                 return;
-            };
+            }
+            let key = Digest::of(record).bare_key;
             let (name, keys) = partitions
                 .entry(partition)
                 .or_insert_with(|| (partition.named(&read_plan.topics), HashMap::new()));
@@ -173,28 +192,83 @@ async fn scan<'a>(read_plan: &'a ReadPlan, ranges: &[OffsetRange]) -> Result<Opt
                 let received = &record.received;
 
                 if selection.evaluate(received) == Truth::Yes {
-                    keys.insert(key, None);
-                } else if received.value.is_none() && (keys.contains_key(&key) || has_copies(read_plan, partition)) {
-                    keys.insert(key, filter_that_drops(read_plan, received));
+                    keys.insert(key, LastRecord::Copied);
+                } else if received.value.is_none()
+                    && let Some(filter) = filter_that_drops(read_plan, received)
+                {
+                    let last = match keys.get(&key) {
+                        Some(LastRecord::Copied | LastRecord::DroppedAfterCopy(_)) => {
+                            LastRecord::DroppedAfterCopy(filter)
+                        }
+                        Some(LastRecord::Dropped(_)) | None => LastRecord::Dropped(filter),
+                    };
+                    keys.insert(key, last);
                 }
             });
         })
         .await?;
 
-    let dropped = partitions.into_iter().filter_map(|(partition, (_, keys))| {
-        let filter = keys.into_values().flatten().next()?;
-        Some(Dropped { partition, filter })
-    });
-    Ok(dropped.min_by_key(|dropped| dropped.partition))
+    for (partition, (_, keys)) in partitions {
+        let mut deleted = HashMap::new();
+        for (key, last) in keys {
+            match last {
+                LastRecord::Copied => {}
+                LastRecord::DroppedAfterCopy(filter) => return Ok(Some(Dropped { partition, filter })),
+                LastRecord::Dropped(filter) => {
+                    deleted.insert(key, filter);
+                }
+            }
+        }
+
+        if let Some(key) = key_in_target(read_plan, target, partition, &deleted).await? {
+            let filter = deleted[&key];
+            return Ok(Some(Dropped { partition, filter }));
+        }
+    }
+    Ok(None)
 }
 
-/// Whether an earlier run, or a copy with other options, may have brought records of a partition to the target.
-fn has_copies(read_plan: &ReadPlan, partition: SourcePartition) -> bool {
-    let to_read = &read_plan.to_read;
+/// Returns one of the `deleted` keys that has a value in the target. If the keys cannot be compared, a target with
+/// earlier copies is taken to have them all.
+async fn key_in_target(
+    read_plan: &ReadPlan,
+    target: Target<'_>,
+    partition: SourcePartition,
+    deleted: &HashMap<u64, &Filter>,
+) -> Result<Option<u64>> {
+    let Some(&any_key) = deleted.keys().next() else {
+        return Ok(None);
+    };
+    let assumed = read_plan.to_read.has_copies(partition).then_some(any_key);
 
-    to_read.resumed.contains(&partition)
-        || to_read
-            .present
-            .get(&partition)
-            .is_some_and(|present| present.copied_end > 0)
+    let masks_keys = read_plan.options.masks.iter().any(|mask| mask.is_key);
+    let Some((target, topics)) = target.filter(|_| !masks_keys) else {
+        return Ok(assumed);
+    };
+    if partition.offsets(topics).is_empty() {
+        return Ok(None);
+    }
+
+    let live_key = async {
+        let log = Log::committed(target, topics, partition).await?;
+        let mut digests = log.open_tolerantly()?;
+        let mut live_keys = HashSet::new();
+
+        while let Some(digest) = digests.next().await? {
+            if digest.is_tombstone {
+                live_keys.remove(&digest.bare_key);
+            } else if deleted.contains_key(&digest.bare_key) {
+                live_keys.insert(digest.bare_key);
+            }
+        }
+
+        let is_whole = digests.damage.is_empty() && log.range.offsets.end == partition.offsets(topics).end;
+        Ok(live_keys.into_iter().next().or(assumed.filter(|_| !is_whole)))
+    };
+
+    match live_key.await {
+        Err(Error::Kafka(e)) if e.is_authorization() => Ok(assumed),
+        Err(Error::Archived(_)) => Ok(assumed),
+        found => found,
+    }
 }

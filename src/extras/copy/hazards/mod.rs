@@ -59,7 +59,10 @@ pub(crate) async fn of_backup(
     groups::drop_if_outputs_are_cut(read_plan, notify).await?;
 
     let is_compacted = |topic| is_compacted_in_source(&read_plan.facts[topic]);
-    read_plan.to_read.tombstone_watch = filtered_tombstones::check(read_plan, is_compacted).await?;
+    let has_filters = !read_plan.options.selection.filters.is_empty();
+    let stored = has_filters.then(|| target.stored()).flatten();
+    let stored = stored.as_ref().map(|(backup, topics)| (backup, &topics[..]));
+    read_plan.to_read.tombstone_watch = filtered_tombstones::check(read_plan, stored, is_compacted).await?;
 
     let mut losses = Pruned::losses(&target.expiring(read_plan), "--keep");
     if let Some(before_ms) = target.keeps_from_ms() {
@@ -137,7 +140,8 @@ pub(crate) async fn of_cluster(
     groups::check(read_plan, target).await?;
 
     let is_compacted = |topic| is_compacted_in_target(read_plan, target, topic);
-    read_plan.to_read.tombstone_watch = filtered_tombstones::check(read_plan, is_compacted).await?;
+    let before = Some(target.history.target());
+    read_plan.to_read.tombstone_watch = filtered_tombstones::check(read_plan, before, is_compacted).await?;
 
     let options = &read_plan.options;
     let shapers = shapers_with_offsets(read_plan);

@@ -93,6 +93,18 @@ pub(crate) struct OffsetsToRead {
     pub revived_keys: HashMap<SourcePartition, MissedTombstones>,
 }
 
+impl OffsetsToRead {
+    /// Whether an earlier run, or a copy with other options, may have brought records of a partition to the target.
+    pub fn has_copies(&self, partition: SourcePartition) -> bool {
+        let by_other_copy = self
+            .present
+            .get(&partition)
+            .is_some_and(|present| present.copied_end > 0);
+
+        by_other_copy || self.resumed.contains(&partition)
+    }
+}
+
 /// The records of a partition that the target already has, through other copies between the same topics.
 #[derive(Debug, Default)]
 pub(crate) struct Present {

@@ -1,7 +1,8 @@
 //! Finds the keys that a compacted source has deleted, although the copy has never seen their tombstones.
 //!
 //! A broker keeps a tombstone only for `delete.retention.ms`. If the last run is longer ago, and compaction has left
-//! holes in the new offsets, the keys of both sides are compared. A key that only the target has was deleted.
+//! holes in the new offsets, the keys of both sides are compared. A key that only the target has was deleted. The same
+//! is done whenever that time is unknown: the last run had other options, or the user cannot read the topic's configs.
 //!
 //! A backup then gets a tombstone for it, at one of the holes. Any hole will do, because the key has no later record. If
 //! the new offsets have too few holes, an earlier run has passed them, and the files that have them are rewritten. A
@@ -194,20 +195,7 @@ impl Job {
             (Prepared::Backup(_), None) => return Ok(Finding::Unknown),
         };
 
-        let mut offsets = partition.offsets(target_topics);
-        if let Some(admin) = target.admin() {
-            // Only committed records can be read.
-            let name = partition.named(target_topics);
-            let ends = survey::offsets(admin, [name.clone()], OffsetSpec::Latest, IsolationLevel::ReadCommitted);
-            offsets.end = offsets.end.min(ends.await?[&name]);
-        }
-
-        let target_log = Log {
-            source: target,
-            topics: target_topics,
-            range: OffsetRange { partition, offsets },
-            shaper: None,
-        };
+        let target_log = Log::committed(target, target_topics, partition).await?;
         let mut last_offsets = read_plan.keys_only_in(&target_log).await?;
 
         // A key that retention has removed from the source was not deleted, and neither was one of the target's own.
@@ -266,11 +254,22 @@ impl ReadPlan {
 
         let mut at_risk = BTreeSet::new();
         let mut late = Vec::new();
+        let mut of_unknown_policy = Vec::new();
+
         for range in &self.to_read.ranges {
-            if self.to_read.accounts[&range.partition].may_lack_tombstones {
-                at_risk.insert(range.partition);
-            } else if !range.offsets.is_empty() && self.delay(range.partition) > Some(1.0) {
+            let partition = range.partition;
+            let account = &self.to_read.accounts[&partition];
+            let details = &self.facts[partition.topic];
+            let follows_other_copy = !self.to_read.resumed.contains(&partition) && self.to_read.has_copies(partition);
+
+            if account.may_lack_tombstones {
+                at_risk.insert(partition);
+            } else if range.offsets.is_empty() {
+                continue;
+            } else if self.delay(partition) > Some(1.0) || (follows_other_copy && details.tombstone_ms().is_some()) {
                 late.push(range.clone());
+            } else if details.cleanup.is_none() && (account.mark.is_some() || follows_other_copy) {
+                of_unknown_policy.push(range.clone());
             }
         }
 
@@ -283,7 +282,39 @@ impl ReadPlan {
                 at_risk.insert(scan.source_partition(&fetched.partition));
             }
         }
+
+        at_risk.extend(self.compacted_among(&of_unknown_policy).await?);
         Ok(at_risk)
+    }
+
+    /// Returns the partitions whose holes cannot all be those of transactions. Comparing the keys of a large topic that
+    /// is not compacted would take very long.
+    async fn compacted_among(&self, ranges: &[OffsetRange]) -> Result<BTreeSet<SourcePartition>> {
+        let mut with_holes = BTreeSet::new();
+        let mut with_transactions = BTreeSet::new();
+        let mut with_thinned_batches = BTreeSet::new();
+        if ranges.is_empty() {
+            return Ok(with_holes);
+        }
+
+        let mut scan = self.source.scan(ranges, &self.topics)?;
+        while let Some(fetched) = scan.next_load().await? {
+            let partition = scan.source_partition(&fetched.partition);
+            if fetched.has_holes() {
+                with_holes.insert(partition);
+            }
+
+            for header in fetched.parsed().map(|batch| batch.header) {
+                if header.is_transactional() {
+                    with_transactions.insert(partition);
+                }
+                if header.record_count <= header.last_offset_delta {
+                    with_thinned_batches.insert(partition);
+                }
+            }
+        }
+
+        Ok(&(&with_holes - &with_transactions) | &with_thinned_batches)
     }
 
     fn act_on(&mut self, partition: SourcePartition, finding: Finding, tell: &dyn Fn(&str)) {
