@@ -243,6 +243,7 @@ fn a_copy_with_other_options_notices_a_tombstone_that_compaction_has_removed() {
          echo new:1 | kt produce t -K : && kt broker-ctl compact t",
     );
     user.fail("kt copy --to there --topic t --filter key~.", "keeps 1 key");
+    user.fail("kt copy --to there --topic t --partition 0 --offset 3", "keeps 1 key");
 }
 
 #[test]

@@ -262,11 +262,12 @@ impl ReadPlan {
             let details = &self.facts[partition.topic];
             let follows_other_copy = !self.to_read.resumed.contains(&partition) && self.to_read.has_copies(partition);
 
-            if account.may_lack_tombstones {
+            // A tombstone may have been between the end of the other copy and the start of this range.
+            if account.may_lack_tombstones || (follows_other_copy && details.tombstone_ms().is_some()) {
                 at_risk.insert(partition);
             } else if range.offsets.is_empty() {
                 continue;
-            } else if self.delay(partition) > Some(1.0) || (follows_other_copy && details.tombstone_ms().is_some()) {
+            } else if self.delay(partition) > Some(1.0) {
                 late.push(range.clone());
             } else if details.cleanup.is_none() && (account.mark.is_some() || follows_other_copy) {
                 of_unknown_policy.push(range.clone());
