@@ -12,7 +12,7 @@ use qj::jq::lang::{CompileError, CompileOptions, jq_compile_args};
 use qj::jq::value::{Error, Object, Value, sort};
 
 use super::reads::Reads;
-use super::{comparisons, describe, json, shortened};
+use super::{comparisons, describe, growth, json, shortened};
 
 /// The compiler recurses once for each item of a list. Only the pages that it touches take memory.
 const COMPILER_STACK_BYTES: usize = 256 << 20;
@@ -115,7 +115,11 @@ fn compile(code: &str) -> Result<Interpreter, String> {
     if builtins.iter().any(|builtin| builtin.name == "input") {
         return Err("input and inputs are not supported; with -o json, the expression gets all rows".to_owned());
     }
-    let cfunctions = builtins.iter().copied().map(replaced).collect();
+    let has_loop = super::may_not_end(code);
+    let cfunctions = builtins
+        .iter()
+        .map(|builtin| growth::checked(replaced(*builtin), has_loop));
+    let cfunctions = cfunctions.collect();
 
     // The interpreter takes the builtins of all functions from the outermost one.
     let mut program: Bytecode = Rc::into_inner(program).ok_or("the compiled expression is shared")?;

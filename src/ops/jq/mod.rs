@@ -1,11 +1,12 @@
 //! Compiles and runs expressions in jq's language, with qj's port of jq 1.8.
 //!
-//! `machine` runs them, and `reads` finds the parts of the input that need to be built. `comparisons`, `binary` and
-//! `recursion` notice mistakes that jq passes over or dies of. `records` applies an expression to a record, and
+//! `machine` runs them, and `reads` finds the parts of the input that need to be built. `comparisons`, `binary`,
+//! `recursion` and `growth` notice mistakes that jq passes over or dies of. `records` applies an expression to a record, and
 //! `query` prints its results.
 
 mod binary;
 pub(crate) mod comparisons;
+mod growth;
 mod json;
 mod machine;
 mod query;
@@ -39,12 +40,18 @@ impl Jq {
         let tree = syntax::parse(code)?;
 
         // The position in an error refers to the expression as it was typed.
-        let typed = Arc::from(code);
+        let typed: Arc<str> = Arc::from(code);
         Machine::lend(&typed)?;
 
-        let limited = tree.as_ref().and_then(|tree| recursion::limited(code, tree));
+        let mut limited = typed;
+        for limit in [growth::limited, recursion::limited] {
+            if let Some(rewritten) = syntax::parse(&limited)?.and_then(|tree| limit(&limited, &tree)) {
+                limited = rewritten.into();
+            }
+        }
+
         Ok(Self {
-            code: limited.map_or(typed, Arc::from),
+            code: limited,
             reads: tree.as_ref().map_or(Reads::Whole, Reads::of),
         })
     }
@@ -171,6 +178,34 @@ mod tests {
             error.len() < 2 * MAX_ERROR_CHARS && error.ends_with("99999]"),
             "{error}"
         );
+    }
+
+    #[test]
+    fn a_large_number_in_the_input_does_not_take_all_memory() {
+        for code in [
+            ". as $n | null | .[$n] = 1",
+            ". as $n | {} | .a[$n] += 1",
+            ". as $n | null | getpath([$n]) |= 1",
+            ". as $n | null | setpath([$n]; 1)",
+            r#""abc" * ."#,
+            r#"reduce range(.) as $_ ("a"; . + .)"#,
+            "reduce range(.) as $_ ([1]; . + .)",
+        ] {
+            let error = results(code, "412345678").unwrap_err();
+            assert!(error.contains("would have more than"), "{code}: {error}");
+        }
+    }
+
+    #[test]
+    fn the_limits_on_sizes_keep_small_results() {
+        for (code, result) in [
+            (". as $n | null | .[$n] = (1, 2)", "[null,null,1] [null,null,2] "),
+            ("[range(.)] | .[1] += 5 | (.[] | select(. == 0)) |= 9", "[9,6] "),
+            ("[[range(.) | [.]], [], [1 # one\n]]", "[[[0],[1]],[],[1]] "),
+            (r#""ab" * ., . * 3"#, "abab 6 "),
+        ] {
+            assert_eq!(results(code, "2").unwrap(), result, "{code}");
+        }
     }
 
     #[test]
