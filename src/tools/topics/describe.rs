@@ -102,6 +102,7 @@ impl Verb for Args {
                 under_min_isr: self.under_min_isr_partitions,
                 at_min_isr: self.at_min_isr_partitions,
                 with_overrides: self.topics_with_overrides,
+                caps_min_isr: true,
             },
             partitions_per_response: self.partition_size_limit_per_response,
             has_kafkas_order: self.kafka_order && ui.format() == Format::Kafka,
@@ -194,6 +195,9 @@ pub(crate) struct View {
     pub under_min_isr: bool,
     pub at_min_isr: bool,
     pub with_overrides: bool,
+    /// Brokers never require more in-sync replicas than a partition has. The script of Kafka 4.4 ignores that
+    /// (KAFKA-21377).
+    pub caps_min_isr: bool,
 }
 
 impl View {
@@ -409,6 +413,11 @@ fn shown_partitions<'a>(topic: &'a Topic, view: &View, live_brokers: &[i32]) -> 
         let in_sync = partition.isr.len();
         let leader = partition.leader.as_ref();
         let has_live_leader = leader.is_some_and(|leader| live_brokers.contains(&leader.id));
+        let min_isr = if view.caps_min_isr {
+            min_isr.min(topic.replication_factor(partition))
+        } else {
+            min_isr
+        };
 
         (view.under_replicated && topic.replication_factor(partition) > in_sync)
             || (view.unavailable && !has_live_leader)

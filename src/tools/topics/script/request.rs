@@ -61,6 +61,7 @@ fn describe(ui: &Ui, options: &Parsed) -> CliResult<DescribeTopics> {
             under_min_isr: options.has(opt::UNDER_MIN_ISR_PARTITIONS),
             at_min_isr: options.has(opt::AT_MIN_ISR_PARTITIONS),
             with_overrides: options.has(opt::TOPICS_WITH_OVERRIDES),
+            caps_min_isr: false,
         },
         partitions_per_response: limit.unwrap_or(PARTITIONS_PER_RESPONSE),
         has_kafkas_order: ui.format() == Format::Kafka && !ui.prints_as_with_zookeeper(),
