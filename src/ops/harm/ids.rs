@@ -48,7 +48,7 @@ harms! {
     IGNORED_CONFIG = "ignored-config":
         "setting or removing a config under a name that the cluster accepts, but ignores";
     DIFFERENT_TOPIC = "different-topic":
-        "keeping an existing topic that deletes records which the requested topic would keep";
+        "keeping an existing topic whose inherited cleanup deletes records that the requested topic would keep";
     INTERNAL_TOPIC = "internal-topic":
         "a change of an internal topic that loses the cluster's state, such as the offsets of all groups";
     FEWER_REPLICAS = "fewer-replicas":

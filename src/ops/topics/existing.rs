@@ -1,10 +1,10 @@
 //! Judges a topic that `--if-not-exists` finds.
 //!
 //! Most differences from the request are only reported, because operators add partitions and tune configs while the job
-//! that has created the topic stays the same. But a topic that a client has created by accident has the default cleanup,
-//! and deletes records that the job's application relies on.
+//! that has created the topic stays the same. But a topic that a client has created by accident inherits the brokers'
+//! cleanup, and deletes records that the job's application relies on.
 
-use kt_client::admin::{Admin, ConfigEntry, NewTopic, ResourceType};
+use kt_client::admin::{Admin, ConfigEntry, ConfigSource, NewTopic, ResourceType};
 
 use crate::configs::changes::items_of;
 use crate::configs::{configs, setting};
@@ -29,6 +29,11 @@ pub(super) async fn check(admin: &Admin, topics: &[NewTopic], consent: Consent) 
         let found = found.unwrap_or_default();
 
         for (key, requested) in &topic.configs {
+            let is_override = |entry: &ConfigEntry| entry.source == ConfigSource::DynamicTopicConfig;
+            if found.iter().any(|entry| entry.name == *key && is_override(entry)) {
+                continue;
+            }
+
             let Some(present) = setting(&found, key).filter(|present| deletes_more(key, present, requested, &found))
             else {
                 continue;
