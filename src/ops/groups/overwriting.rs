@@ -14,10 +14,9 @@ use tokio::time::{Instant, sleep};
 
 use crate::groups::Committed;
 use crate::harm::{Harm, HarmId};
-use crate::lag::standalone::{self, Evidence, IsChanged, Until};
+use crate::lag::standalone::{self, IsChanged, Until};
 use crate::operations::{Error, Front, Progress, Warning};
 use crate::plan::Gate;
-use crate::time::short_duration;
 
 /// The groups that may have an idle consumer, each with the time in which that would commit again.
 #[derive(Clone, Debug, Default)]
@@ -40,9 +39,9 @@ pub(super) async fn check_reset(
     let watched = standalone::watch(admin, groups, is_changed, until).await;
 
     if deadline.is_some()
-        && let Some((group, evidence)) = watched.found.first().cloned()
+        && let Some(group) = watched.found.first().cloned()
     {
-        return Err(Error::StillCommitting { group, evidence });
+        return Err(Error::StillCommitting { group });
     }
     permit(&watched.found, "overwrite the reset", front)?;
 
@@ -87,15 +86,12 @@ pub(super) async fn check_deletion(
     Ok(Suspects(watched.suspects))
 }
 
-fn permit(found: &[(String, Evidence)], consequence: &str, front: &mut dyn Front) -> Result<(), Error> {
+fn permit(found: &[String], consequence: &str, front: &mut dyn Front) -> Result<(), Error> {
     if found.is_empty() {
         return Ok(());
     }
 
-    let consumers: Vec<_> = found
-        .iter()
-        .map(|(group, evidence)| describe_standalone(group, *evidence))
-        .collect();
+    let consumers: Vec<_> = found.iter().map(|group| describe_standalone(group)).collect();
     let harm = Harm::new(
         HarmId::RUNNING_CONSUMER,
         format!("{}, and would {consequence}", brief(&consumers)),
@@ -105,13 +101,8 @@ fn permit(found: &[(String, Evidence)], consequence: &str, front: &mut dyn Front
     Ok(front.consent().permit(harm)?)
 }
 
-pub(crate) fn describe_standalone(group: &str, evidence: Evidence) -> String {
-    let activity = match evidence {
-        Evidence::Committing => "is still committing".to_owned(),
-        Evidence::Periodic { interval_ms } => format!("has been committing every {}", short_duration(interval_ms)),
-    };
-
-    format!("group '{group}' has no members, but a consumer with assign() {activity}")
+pub(crate) fn describe_standalone(group: &str) -> String {
+    format!("group '{group}' has no members, but a consumer with assign() is still committing")
 }
 
 impl Suspects {

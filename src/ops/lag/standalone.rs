@@ -5,7 +5,7 @@
 //! an earlier reset is a commit without a member, too. They only decide how long it is worth watching for another one.
 //!
 //! Example: the last commits were at 0 s, 60 s and 120 s. A running consumer would then commit again by 195 s, which is
-//! 1.25 intervals later. After that time, the group counts as having no consumer.
+//! 1.25 intervals later. If no commit is seen by then, the group counts as having no consumer.
 //!
 //! "The log" is `__consumer_offsets`, which has the times of past commits.
 
@@ -37,22 +37,13 @@ const TAIL_RECORDS: i64 = 20_000;
 /// How many commit times are kept for each partition.
 const KEPT_COMMITS: usize = 5;
 
-/// What points to a running standalone consumer.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Evidence {
-    /// The consumer committed while the group was watched.
-    Committing,
-    /// The consumer commits at this interval, and its next commit is not overdue.
-    Periodic { interval_ms: i64 },
-}
-
 /// Whether a change concerns a group's offset in a partition. Commits in other partitions do not overwrite it.
 pub(crate) type IsChanged<'a> = &'a (dyn Fn(&str, &TopicPartition) -> bool + Sync);
 
 /// When `watch` stops watching a group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Until {
-    /// Stops at the first evidence, and does not wait for a group without any signs of a consumer.
+    /// Stops at the first new commit, and does not wait for a group without any signs of a consumer.
     Evident,
     /// Waits for the commits to end, up to this deadline.
     Stopped(Instant),
@@ -62,8 +53,9 @@ pub enum Until {
 #[derive(Debug)]
 enum Decision {
     KeepWatching,
-    /// The watch of the group ends, with the evidence of a consumer if there is any.
-    Final(Option<Evidence>),
+    /// A consumer has committed during the watch, and has not been seen to stop.
+    Committing,
+    NoConsumer,
 }
 
 /// The commits of a group since its last member has left.
@@ -181,31 +173,20 @@ impl History {
     /// Decides whether the group needs another poll. `time_to_commit` is how long a running consumer may still take to
     /// commit, and is zero if no commit is expected any more. `time_left` is the time until the watch's deadline.
     fn decide(&self, until: Until, time_to_commit: Duration, time_left: Duration) -> Decision {
+        let has_committed = self.new_commit_seen_ms.is_some();
+
         // Watching longer shows nothing new once a commit was seen, or if the next one comes after the deadline.
-        let is_decided = self.new_commit_seen_ms.is_some() || time_to_commit > time_left;
-        if until == Until::Evident && is_decided {
-            return Decision::Final(self.evidence_so_far());
-        }
+        let is_decided = until == Until::Evident && (has_committed || time_to_commit > time_left);
 
-        if time_to_commit.is_zero() {
-            return Decision::Final(None);
-        }
-
-        if time_left.is_zero() {
-            Decision::Final(self.evidence_so_far())
-        } else {
+        if !is_decided && time_to_commit.is_zero() {
+            Decision::NoConsumer
+        } else if !is_decided && !time_left.is_zero() {
             Decision::KeepWatching
+        } else if has_committed {
+            Decision::Committing
+        } else {
+            Decision::NoConsumer
         }
-    }
-
-    /// The evidence for a group whose watch ends while another commit is still expected.
-    fn evidence_so_far(&self) -> Option<Evidence> {
-        if self.new_commit_seen_ms.is_some() {
-            return Some(Evidence::Committing);
-        }
-
-        let interval_ms = self.interval_ms()?;
-        (interval_ms > RAPID_COMMIT_MS).then_some(Evidence::Periodic { interval_ms })
     }
 }
 
@@ -255,15 +236,15 @@ struct Watcher<'a> {
 /// What a watch has shown.
 #[derive(Debug, Default)]
 pub(crate) struct Watched {
-    /// The groups for which a standalone consumer may still be committing.
-    pub found: Vec<(String, Evidence)>,
+    /// The groups for which a standalone consumer has committed during the watch.
+    pub found: Vec<String>,
     /// The groups that may have one, which this user lacks the permission to see.
     pub unchecked: Vec<String>,
     /// The groups whose consumer would show only by overwriting the change, and how long it would take for that.
     pub suspects: Vec<(String, Duration)>,
 }
 
-/// Polls the groups, and returns those for which a standalone consumer may still be committing.
+/// Polls the groups, and returns those for which a standalone consumer is still committing.
 pub(crate) async fn watch(
     admin: &Admin,
     groups: &[&GroupDescription],
@@ -293,9 +274,9 @@ pub(crate) async fn watch(
                 Decision::KeepWatching => {
                     watcher.groups.insert(group, history);
                 }
-                Decision::Final(Some(evidence)) => watched.found.push((group, evidence)),
-                Decision::Final(None) if has_log => {}
-                Decision::Final(None) => {
+                Decision::Committing => watched.found.push(group),
+                Decision::NoConsumer if has_log => {}
+                Decision::NoConsumer => {
                     if let Some(time) = history.time_to_overwrite() {
                         watched.suspects.push((group.clone(), time));
                     }
@@ -311,7 +292,7 @@ pub(crate) async fn watch(
         }
     }
 
-    watched.found.sort_by(|a, b| a.0.cmp(&b.0));
+    watched.found.sort();
     watched.unchecked.sort();
     watched
 }
@@ -481,6 +462,20 @@ mod tests {
             next_commit_by_ms(&[300_000, 600_000, 900_000], Until::Evident),
             Some(1_275_000)
         );
+    }
+
+    #[test]
+    fn regular_old_commits_alone_are_no_consumer() {
+        let mut history = History::default();
+        for time_ms in [0, 75_000, 150_000] {
+            history.add(TopicPartition::new("t", 0), time_ms);
+        }
+        let decide = |history: &History| history.decide(Until::Evident, Duration::from_secs(94), WATCH_LIMIT);
+
+        assert!(matches!(decide(&history), Decision::NoConsumer));
+
+        history.new_commit_seen_ms = Some(151_000);
+        assert!(matches!(decide(&history), Decision::Committing));
     }
 
     #[test]

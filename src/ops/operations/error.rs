@@ -9,7 +9,6 @@ use kt_formats::TopicPartition;
 
 use crate::acls::changes::supported_operations;
 use crate::groups::{ActiveGroup, Kind, TopicArgumentError, describe_standalone};
-use crate::lag::standalone::Evidence;
 use crate::time::short_duration;
 
 /// The messages name no option, so that every front can show them. Kafka's scripts have their own words for some.
@@ -59,8 +58,10 @@ pub enum Error {
     MissingGroup { kind: Kind, group: String },
     #[error("groups still active after {}: {}", in_words(*limit), joined(groups))]
     StillActive { limit: Duration, groups: Vec<ActiveGroup> },
-    #[error("{}, so nothing was reset; stop it, or wait longer", describe_standalone(group, *evidence))]
-    StillCommitting { group: String, evidence: Evidence },
+    #[error("{}, so nothing was reset; stop it, or wait longer", describe_standalone(group))]
+    StillCommitting { group: String },
+    #[error("'{0}' is a streams group, so nothing was reset; reset it with 'kt streams-groups' or 'kt groups reset'")]
+    StreamsGroup(String),
     #[error("share groups are reset one at a time; name one group")]
     SeveralShareGroups,
     #[error(transparent)]
