@@ -72,7 +72,7 @@ pub async fn batches(admin: &Admin, wanted: &Groups) -> Result<Vec<Batch>, Error
 
 /// Groups of no known kind come last, in a batch of their own.
 async fn batches_of_names(admin: &Admin, names: &[String]) -> Result<Vec<Batch>, Error> {
-    let kinds = find_kinds(&admin.with_timeout(admin.timeout().min(LIMIT)), names).await?;
+    let kinds = find_kinds(admin, names, &KINDS).await?.kinds;
 
     let mut batches = Vec::new();
     for kind in KINDS.map(Some).into_iter().chain([None]) {
@@ -92,14 +92,22 @@ async fn batches_of_names(admin: &Admin, names: &[String]) -> Result<Vec<Batch>,
     Ok(batches)
 }
 
-/// Asks only the groups' coordinators. Omits the groups that are missing or forbidden, or that have no offsets by their type.
-async fn find_kinds(admin: &Admin, names: &[String]) -> Result<HashMap<String, Kind>, Error> {
+/// What the coordinators say of some groups. A group that is forbidden, or has no offsets by its type, is in neither list.
+pub(super) struct FoundKinds {
+    pub kinds: HashMap<String, Kind>,
+    /// The groups that do not exist as any of the kinds.
+    pub missing: Vec<String>,
+}
+
+/// Asks only the groups' coordinators.
+pub(super) async fn find_kinds(admin: &Admin, names: &[String], candidates: &[Kind]) -> Result<FoundKinds, Error> {
+    let admin = &admin.with_timeout(admin.timeout().min(LIMIT));
     let mut kinds = HashMap::new();
     let mut open = names.to_vec();
     open.sort();
     open.dedup();
 
-    for kind in KINDS {
+    for &kind in candidates {
         for (name, state) in crate::groups::state_of_each(admin, kind, &std::mem::take(&mut open)).await {
             match state {
                 Ok(GroupState::Dead) => open.push(name),
@@ -113,5 +121,5 @@ async fn find_kinds(admin: &Admin, names: &[String]) -> Result<HashMap<String, K
             }
         }
     }
-    Ok(kinds)
+    Ok(FoundKinds { kinds, missing: open })
 }

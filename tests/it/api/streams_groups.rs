@@ -275,3 +275,22 @@ fn a_group_continues_after_a_kill() {
     );
     assert_eq!(&*member.describe().group_state, "Stable");
 }
+
+#[test]
+fn the_tool_for_consumer_groups_does_not_reset_a_streams_group() {
+    let (user, broker) = crate::support::user::User::with_broker("--topic in:2");
+    let mut member = Member::new(broker.bootstrap(), "app");
+    assert_eq!(member.join(&topology("in", "app-changelog")).error_code, 0);
+    until(&mut [&mut member], |members| members[0].partitions() == [0, 1]);
+    member.leave();
+
+    let reset = "--group app --topic in --to-earliest --execute";
+    user.fail(
+        &format!("kt consumer-groups --reset-offsets {reset}"),
+        "is a streams group",
+    );
+    user.fail(
+        &format!("kt groups reset {reset}"),
+        "has no offsets in these input topics",
+    );
+}

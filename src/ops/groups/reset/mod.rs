@@ -24,6 +24,7 @@ use self::group::{Described, Planner};
 pub use self::plan::{GroupReset, Refusal, ResetPlan, Status, failed_commit};
 pub use self::request::{InternalTopics, OffsetsByGroup, ResetOffsets, Scenario};
 pub use self::scenario::{Resolved, Scope};
+use super::kinds;
 use super::overwriting::{self, Suspects};
 use super::wait::wait_until_inactive;
 use super::{Groups, Topics, partitions};
@@ -82,6 +83,9 @@ impl<'a> Reset<'a> {
             waited => waited?,
         }
         let described = Described::all(admin, kind, &groups).await;
+        if request.checks_first && kind == Kind::Consumer {
+            refuse_streams_groups(admin, &described).await?;
+        }
 
         let mut suspects = Suspects::default();
         if request.checks_commit() || (request.checks_first && deadline.is_some()) {
@@ -313,4 +317,21 @@ async fn read_identity(admin: &Admin, request: &ResetOffsets) -> Result<Identity
         Some(topics) => Identity::read(admin, topics).await?,
         None => Identity::read_all(admin).await?,
     })
+}
+
+/// A streams group looks like a consumer group that does not exist yet, and brokers accept commits for it (KAFKA-20454).
+async fn refuse_streams_groups(admin: &Admin, described: &Items<String, Described>) -> Result<(), Error> {
+    let missing = described
+        .iter()
+        .filter(|(_, group)| matches!(group, Ok(Described::Missing(_))));
+    let missing: Vec<_> = missing.map(|(name, _)| name.clone()).collect();
+    if missing.is_empty() {
+        return Ok(());
+    }
+
+    let found = kinds::find_kinds(admin, &missing, &[Kind::Streams]).await?;
+    match found.kinds.into_keys().min() {
+        Some(group) => Err(Error::StreamsGroup(group)),
+        None => Ok(()),
+    }
 }
