@@ -10,11 +10,11 @@ use kt_formats::check::Truth;
 use kt_java::hash::hash_map_order;
 use kt_java::regex::JavaRegex;
 
-use super::kinds::{KINDS, kind_of};
+use super::kinds::{KINDS, find_kinds, kind_of};
 use crate::groups::{self, Kind};
 use crate::lag::Visibility;
 use crate::operations::{Command, Error, Front, Warning};
-use crate::topics::Term;
+use crate::topics::{PATTERN_CHARACTERS, Term};
 
 #[derive(Clone, Debug)]
 pub enum Groups {
@@ -50,7 +50,7 @@ impl Groups {
         }
     }
 
-    /// Whether a name looks like a regular expression. A bar alone does not, because ids such as `auth0|42` have one.
+    /// Whether a name looks like a regular expression.
     pub fn may_have_patterns(&self) -> bool {
         matches!(self, Self::Named(names) if names.iter().any(|name| may_be_pattern(name)))
     }
@@ -92,6 +92,37 @@ impl Groups {
         selected.sort();
         selected.dedup();
         Ok(Self::Selected(selected))
+    }
+
+    /// Leaves out the names that no group has, and the patterns that none matches, for `--if-exists`. Returns `None` if
+    /// nothing is left. A group that this user may not describe stays, so that its deletion fails.
+    #[boxed]
+    pub async fn without_missing(self, admin: &Admin) -> Result<Option<Self>, Error> {
+        let has_match = async |pattern: &str| {
+            let listed = admin.list_groups(&ListGroupsOptions::default()).await?.all()?;
+
+            match Self::Matching(pattern.to_owned()).filter(listed, |group| &group.group_id) {
+                Err(Error::NoMatchingGroup(_)) => Ok(false),
+                matches => matches.map(|_| true),
+            }
+        };
+
+        let mut names = match &self {
+            Self::Named(_) => self.names(),
+            Self::Matching(pattern) => return Ok(has_match(pattern).await?.then_some(self)),
+            Self::All | Self::Selected(_) => return Ok(Some(self)),
+        };
+
+        for word in find_kinds(admin, &names, &KINDS).await?.missing {
+            let is_pattern = may_be_pattern(&word) && JavaRegex::new(&word).is_ok();
+            if is_pattern {
+                Term::Pattern(word.clone()).refuse_glob()?;
+            }
+            if !is_pattern || !has_match(&word).await? {
+                names.retain(|name| *name != word);
+            }
+        }
+        Ok((!names.is_empty()).then_some(Self::Named(names)))
     }
 
     /// Keeps the items whose group is selected.
@@ -185,7 +216,7 @@ impl Groups {
 }
 
 fn may_be_pattern(word: &str) -> bool {
-    word.contains(['*', '?', '(', '[', '\\'])
+    word.contains(PATTERN_CHARACTERS)
 }
 
 /// The groups that a word matches, or `None` if it is a name.
@@ -200,8 +231,8 @@ fn matches_of_word(word: &str, existing: &[String]) -> Result<Option<Vec<String>
     }
 
     match Groups::Matching(word.to_owned()).filter(existing.to_vec(), |name| name) {
-        // A reset may be about to create a group such as `app[1]`.
-        Err(Error::NoMatchingGroup(_)) if !word.contains('*') => Ok(None),
+        // A reset may be about to create a group such as `app[1]` or `auth0|42`.
+        Err(Error::NoMatchingGroup(_)) if !word.contains('*') && !word.contains(".+") => Ok(None),
         matches => matches.map(Some),
     }
 }

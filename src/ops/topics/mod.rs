@@ -18,6 +18,7 @@ pub use self::alter::{AlterTopics, AlteredTopics, Growth, TopicChanges};
 pub use self::create::{Assignment, CreateTopics, Existing};
 pub use self::delete::{DeleteTopics, TopicDeletion};
 pub use self::filter::TopicFilter;
-pub use self::patterns::{Usage, expand_patterns, is_pattern};
+pub(crate) use self::patterns::PATTERN_CHARACTERS;
+pub use self::patterns::{Usage, expand_patterns, is_pattern, without_missing};
 pub use self::purge::PurgeTopics;
 pub use self::selection::{Selection, Term, Topics};

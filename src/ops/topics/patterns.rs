@@ -15,11 +15,14 @@ pub enum Usage {
     Change,
 }
 
-/// Whether an argument is a regular expression or a list. No topic has these characters in its name.
+/// These make the name of a topic or a group a regular expression.
+pub(crate) const PATTERN_CHARACTERS: [char; 10] = ['*', '?', '+', '|', '(', '[', '{', '\\', '^', '$'];
+
+/// Whether an argument is a regular expression or a list. No topic has their characters in its name.
 pub fn is_pattern(argument: &str) -> bool {
-    split_partitions(argument)
-        .0
-        .contains(['*', '?', '+', '|', '(', '[', '{', '\\', '^', '$', ','])
+    let (topic, _) = split_partitions(argument);
+
+    topic.contains(PATTERN_CHARACTERS) || topic.contains(',')
 }
 
 /// Splits `orders:0,1` into `orders` and `:0,1`. Any other colon belongs to a regular expression.
@@ -55,6 +58,31 @@ pub async fn expand_patterns(
         }
     }
     Ok(expanded.into_iter().collect())
+}
+
+/// Leaves out the topics that do not exist, and the patterns that match none, for `--if-exists`.
+#[boxed]
+pub async fn without_missing(admin: &Admin, arguments: &[String], front: &mut dyn Front) -> Result<Vec<String>, Error> {
+    let mut existing = Vec::new();
+
+    for argument in arguments {
+        let (topics, partitions) = split_partitions(argument);
+
+        for term in Term::list(topics) {
+            term.refuse_glob()?;
+
+            let text = term.text().to_owned();
+            let selection = Selection {
+                topics: Topics::Terms(vec![term]),
+                excludes_internal: false,
+                allows_missing: true,
+            };
+            if !selection.existing(admin, front).await?.is_empty() {
+                existing.push(text + partitions);
+            }
+        }
+    }
+    Ok(existing)
 }
 
 async fn matches(admin: &Admin, pattern: &str, usage: Usage, front: &mut dyn Front) -> Result<Vec<String>, Error> {

@@ -8,6 +8,8 @@ use kt_frame::args::kind::OptionKind;
 use kt_frame::args::names;
 use kt_frame::args::time::{java_date_time, parse_duration, parse_time};
 use kt_frame::args::values::InvalidValue;
+use kt_frame::ui::Format;
+use kt_frame::ui::table::{Shape, Sheet};
 use kt_frame::{CliError, CliResult, Ui};
 use kt_java::regex::JavaRegex;
 use kt_ops::groups::partitions::topic_with_partitions;
@@ -105,6 +107,24 @@ pub(super) async fn narrow(
     .await?;
 
     Ok(())
+}
+
+/// Leaves out the groups that do not exist. Returns whether any is left.
+pub(super) async fn keep_existing(ui: &mut Ui, admin: &Admin, groups: &mut Groups) -> CliResult<bool> {
+    let existing = attend(ui, admin, async |_| groups.clone().without_missing(admin).await).await?;
+    let is_any_left = existing.is_some();
+
+    *groups = existing.unwrap_or(Groups::Named(Vec::new()));
+    Ok(is_any_left)
+}
+
+/// Ends a deletion with `--if-exists` that has found nothing to delete.
+pub(super) fn report_nothing_to_delete(ui: &mut Ui, shape: &'static Shape, missing: &str) -> CliResult {
+    if ui.format() != Format::Kafka {
+        Sheet::new(shape).print(ui)?;
+    }
+
+    ui.note(&format!("there is no such {missing}, so nothing was deleted"))
 }
 
 /// Replaces the patterns among the topics whose offsets change.
@@ -234,6 +254,9 @@ impl DescribeArgs {
 pub(super) struct DeleteArgs {
     #[command(flatten)]
     groups: GroupNames,
+    /// Succeed if a group does not exist.
+    #[arg(long)]
+    pub if_exists: bool,
     /// Show what would be deleted, and change nothing.
     #[arg(long)]
     dry_run: bool,
@@ -281,6 +304,9 @@ pub(super) struct DeleteOffsetsArgs {
     /// A topic, instead of an argument. Repeatable.
     #[arg(short, long, value_name = "TOPIC", value_parser = parse_topic)]
     topic: Vec<String>,
+    /// Succeed if the group or a topic does not exist.
+    #[arg(long)]
+    if_exists: bool,
     /// Show what would be deleted, and change nothing.
     #[arg(long)]
     dry_run: bool,
@@ -293,6 +319,7 @@ pub(super) struct DeleteOffsetsRequest {
     pub narrowing: Narrowing,
     /// The request for each of the groups, still without its name.
     pub delete: DeleteOffsets,
+    pub allows_missing: bool,
     /// Whether `--dry-run` was given.
     pub is_dry_run: bool,
 }
@@ -330,6 +357,7 @@ impl DeleteOffsetsArgs {
             groups,
             narrowing,
             delete,
+            allows_missing: self.if_exists,
             is_dry_run: self.dry_run,
         })
     }

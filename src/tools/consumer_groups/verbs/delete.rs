@@ -6,7 +6,7 @@ use kt_frame::{CliResult, Ui};
 use kt_ops::groups::DeleteGroups;
 
 use super::scope::{AnyKind, Consumers, Scope};
-use crate::consumer_groups::args::{DeleteArgs, Selecting};
+use crate::consumer_groups::args::{DeleteArgs, Selecting, keep_existing, report_nothing_to_delete};
 use crate::consumer_groups::delete_groups;
 
 pub(super) static OF_ANY_KIND: Command = Command {
@@ -42,18 +42,37 @@ struct Args<S: Scope> {
     scope: S,
 }
 
+struct Request<S> {
+    selecting: Selecting<DeleteGroups>,
+    allows_missing: bool,
+    scope: S,
+}
+
 impl<S: Scope> Verb for Args<S> {
-    type Request = (Selecting<DeleteGroups>, S);
+    type Request = Request<S>;
 
     fn request(self, _: &Ui) -> CliResult<Self::Request> {
-        Ok((self.delete.into_request(), self.scope))
+        Ok(Request {
+            allows_missing: self.delete.if_exists,
+            selecting: self.delete.into_request(),
+            scope: self.scope,
+        })
     }
 
-    async fn run(ui: &mut Ui, session: &Session, (selecting, scope): Self::Request) -> CliResult {
+    async fn run(ui: &mut Ui, session: &Session, request: Self::Request) -> CliResult {
+        let Request {
+            selecting,
+            allows_missing,
+            scope,
+        } = request;
         let Selecting { mut request, narrowing } = selecting;
 
         let access = session.begin_change(ui, request.is_dry_run);
         let admin = session.admin(ui, access).await?;
+        if allows_missing && !keep_existing(ui, &admin, &mut request.groups).await? {
+            return report_nothing_to_delete(ui, &delete_groups::DELETED, "group");
+        }
+
         let service = scope
             .select(ui, session, &admin, &mut request.groups, &narrowing)
             .await?;

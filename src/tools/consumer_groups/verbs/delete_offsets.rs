@@ -1,12 +1,18 @@
 //! `kt groups delete-offsets` and `kt consumer-groups delete-offsets`
 
+use kt_client::admin::Admin;
 use kt_frame::cluster::Session;
 use kt_frame::definition::{Command, Verb};
 use kt_frame::{CliResult, Ui};
+use kt_ops::groups::Topics;
+use kt_ops::topics;
 
 use super::scope::{AnyKind, Consumers, Scope};
-use crate::consumer_groups::args::{DeleteOffsetsArgs, DeleteOffsetsRequest, expand_changed_topics};
+use crate::consumer_groups::args::{
+    DeleteOffsetsArgs, DeleteOffsetsRequest, expand_changed_topics, keep_existing, report_nothing_to_delete,
+};
 use crate::consumer_groups::delete_offsets;
+use crate::front::attend;
 
 pub(super) static OF_ANY_KIND: Command = Command {
     name: "groups delete-offsets",
@@ -51,6 +57,11 @@ impl<S: Scope> Verb for Args<S> {
     async fn run(ui: &mut Ui, session: &Session, (mut request, scope): Self::Request) -> CliResult {
         let access = session.begin_change(ui, request.is_dry_run);
         let admin = session.admin(ui, access).await?;
+        if request.allows_missing
+            && let Some(missing) = drop_missing(ui, &admin, &mut request).await?
+        {
+            return report_nothing_to_delete(ui, &delete_offsets::DELETED_OFFSETS, missing);
+        }
         expand_changed_topics(ui, &admin, &mut request.delete.topics).await?;
 
         let service = scope
@@ -59,4 +70,29 @@ impl<S: Scope> Verb for Args<S> {
 
         delete_offsets::run_for_each(ui, &service, &request.groups, &request.delete).await
     }
+}
+
+/// Leaves out the groups and topics that do not exist. Returns which of the two has none left.
+async fn drop_missing(
+    ui: &mut Ui,
+    admin: &Admin,
+    request: &mut DeleteOffsetsRequest,
+) -> CliResult<Option<&'static str>> {
+    if !keep_existing(ui, admin, &mut request.groups).await? {
+        return Ok(Some("group"));
+    }
+    let Topics::Named(named) = &mut request.delete.topics else {
+        return Ok(None);
+    };
+
+    let existing = attend(ui, admin, async |front| {
+        topics::without_missing(admin, named, front).await
+    })
+    .await?;
+    if request.narrowing.topics == *named {
+        request.narrowing.topics.clone_from(&existing);
+    }
+
+    *named = existing;
+    Ok(named.is_empty().then_some("topic"))
 }
