@@ -72,7 +72,7 @@ harms! {
     AMBIGUOUS_TIME = "ambiguous-time":
         "reading a time without a zone as UTC in a reset or a deletion, although your local time selects other offsets";
     RUNNING_BROKER = "running-broker":
-        "a repaired copy of a partition whose broker still runs, and which therefore lacks the later records";
+        "unregistering a broker that still runs, or a repaired copy of one of its partitions, which lacks the later records";
     OTHER_CLUSTER = "other-cluster":
         "naming a context although a properties file or the environment chooses another cluster";
     NO_UNDO = "no-undo":

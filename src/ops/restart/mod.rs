@@ -6,6 +6,7 @@
 mod partitions;
 mod quorum;
 pub mod roll;
+pub mod unregistration;
 
 use std::collections::BTreeSet;
 use std::fmt;

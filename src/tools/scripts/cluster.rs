@@ -18,6 +18,7 @@ use kt_ops::plan::{
     self,
     actions::{Intervention, UnregisterController},
 };
+use kt_ops::restart::unregistration;
 use serde_json::json;
 
 use super::broker_api_versions;
@@ -269,8 +270,13 @@ async fn cluster_id(ui: &mut Ui, admin: &Admin) -> CliResult {
 }
 
 async fn unregister(ui: &mut Ui, admin: &Admin, broker: i32) -> CliResult {
-    if ui.dialect().has_safeguards() && !admin.uses_controllers() {
-        warn_of_replicas(ui, admin, broker).await?;
+    if ui.dialect().has_safeguards() {
+        let checked = unregistration::check(admin, broker, &ui.consent()).await;
+        checked.map_err(|e| crate::front::failure(ui, e))?;
+
+        if !admin.uses_controllers() {
+            warn_of_replicas(ui, admin, broker).await?;
+        }
     }
 
     let end = plan::apply(admin, Intervention::UnregisterBroker(broker)).await;

@@ -65,7 +65,10 @@ fn every_change_can_be_rehearsed() {
         ),
         ("reassign-partitions cancel --reassignment-json-file plan.json", ""),
         ("leader-election --election-type preferred --all-topic-partitions", ""),
-        ("cluster unregister --id 2", "~ broker 2: unregistered"),
+        (
+            "cluster unregister --id 2 --accept running-broker",
+            "~ broker 2: unregistered",
+        ),
         (
             "transactions forceTerminateTransaction --transactionalId x",
             "~ transaction x: aborted",

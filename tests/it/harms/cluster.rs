@@ -260,3 +260,16 @@ fn a_snapshot_has_the_cordons() {
     assert_eq!(targets, "[3]\n".repeat(4));
     user.fail(&format!("{plan} --replace 1:2"), "broker 2 is cordoned");
 }
+
+#[test]
+fn a_running_broker_is_not_unregistered() {
+    let (user, _broker) = User::with_broker("--nodes 3");
+
+    user.fail("kt cluster unregister --id 2 --yes", "--accept running-broker");
+    assert_eq!(user.rows("kt brokers list").len(), 3);
+
+    user.succeed("kt broker-ctl stop 3");
+    wait_until(LIMIT, "the stopped broker's removal", || {
+        user.run("kt cluster unregister --id 3").exit == 0
+    });
+}
