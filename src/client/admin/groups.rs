@@ -688,7 +688,7 @@ pub(super) fn classic_description(group: &classic::DescribedGroup, coordinator: 
         target_assignment: None,
         member_epoch: None,
         upgraded: None,
-        rack_id: None,
+        rack_id: decode_rack(&member.member_metadata).filter(|_| is_consumer_group),
     };
     GroupDescription {
         group_id: group.group_id.to_string(),
@@ -720,6 +720,20 @@ pub fn decode_subscription(bytes: &Bytes) -> Option<Vec<String>> {
 
     let subscription = ConsumerProtocolSubscription::decode(&mut bytes, 0).ok()?;
     Some(subscription.topics.iter().map(ToString::to_string).collect())
+}
+
+/// Returns the `client.rack` in a classic member's subscription (KIP-881).
+fn decode_rack(bytes: &Bytes) -> Option<String> {
+    const FIRST_WITH_RACK: i16 = 3;
+
+    let mut bytes = bytes.clone();
+    bytes.try_get_i16().ok().filter(|version| *version >= FIRST_WITH_RACK)?;
+
+    let subscription = ConsumerProtocolSubscription::decode(&mut bytes, FIRST_WITH_RACK).ok()?;
+    subscription
+        .rack_id
+        .filter(|rack| !rack.is_empty())
+        .map(|rack| rack.to_string())
 }
 
 /// Kafka: `ConsumerProtocol.deserializeAssignment`. Malformed bytes yield an empty assignment.

@@ -112,6 +112,7 @@ fn with_generations(advanced: i64, generations: &[(i64, usize)]) -> Status {
         members: vec![Member {
             host: String::new(),
             client_id: String::new(),
+            rack: None,
             assignment: Vec::new(),
         }],
         partitions: vec![PartitionLag {

@@ -34,6 +34,9 @@ pub use self::partitions::{TopicArgumentError, Topics};
 pub use self::selection::{Groups, list_in_kafkas_order};
 pub use self::wait::{ActiveGroup, wait_until_inactive};
 
+/// The metadata of a performance test's commits. A reset keeps it, and the next commit of any other consumer replaces it.
+pub const TEST_MARK: &str = "kt perf-test";
+
 /// The kind of a group. Kafka has a separate command-line tool for each kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "snake_case")]

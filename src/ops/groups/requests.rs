@@ -98,10 +98,16 @@ impl Commit<'_> {
         let source = self.source.as_ref().map_err(Clone::clone)?;
         let old_commits: HashMap<_, _> = source.iter().map(|(partition, old)| (partition, old)).collect();
 
+        // The mark is about the group, and not about its offsets.
+        let mut committed = source.iter().filter_map(|(_, old)| old.as_ref()).peekable();
+        let is_of_test = committed.peek().is_some() && committed.all(|old| old.metadata == super::TEST_MARK);
+
         let mut commits = Vec::new();
         for (partition, offset) in &self.change.offsets {
             let mut commit = OffsetAndMetadata::new(*offset);
-            if let Some(Some(old)) = old_commits.get(partition)
+            if is_of_test {
+                super::TEST_MARK.clone_into(&mut commit.metadata);
+            } else if let Some(Some(old)) = old_commits.get(partition)
                 && old.offset == *offset
             {
                 commit.metadata.clone_from(&old.metadata);

@@ -107,6 +107,7 @@ fn group_of((described, mut subscribed): (GroupDescription, BTreeSet<String>)) -
     let member = |described: kt_client::admin::MemberDescription| Member {
         host: described.host,
         client_id: described.client_id,
+        rack: described.rack_id,
         assignment: described.assignment,
     };
     (described.state != GroupState::Dead).then(|| Group {
@@ -180,6 +181,7 @@ fn streams_member_of(member: &StreamsMember, group: &StreamsGroupDescription) ->
     Member {
         host: member.host.clone(),
         client_id: member.client_id.clone(),
+        rack: None,
         assignment: assignment.into_iter().collect(),
     }
 }

@@ -62,6 +62,7 @@ pub struct Partition {
 pub struct Member {
     pub host: String,
     pub client_id: String,
+    pub rack: Option<String>,
     /// Sorted.
     pub assignment: Vec<TopicPartition>,
 }

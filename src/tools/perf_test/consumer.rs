@@ -33,7 +33,7 @@ use parking_lot::Mutex;
 
 use super::client::LibraryName;
 use super::host::Live;
-use super::live_data::{Checks, NewGroup};
+use super::live_data::{Checks, NewGroup, mark_member};
 use super::new_topic::MissingTopic;
 use super::reading::{Reading, ReadingArgs, Request};
 use super::{
@@ -279,7 +279,7 @@ fn group_id(request: &ConsumerTest, must_be_unique: bool) -> String {
     }
 }
 
-async fn read(ui: &mut Ui, props: Properties, request: &ConsumerTest) -> CliResult<TestResult> {
+async fn read(ui: &mut Ui, mut props: Properties, request: &ConsumerTest) -> CliResult<TestResult> {
     let reading = &request.reading;
     let test = &reading.test;
 
@@ -295,6 +295,7 @@ async fn read(ui: &mut Ui, props: Properties, request: &ConsumerTest) -> CliResu
     setup.set_option("num-records", test.records);
     setup.set_option("duration", test.duration.map(humantime::format_duration));
 
+    mark_member(ui, &mut props);
     let group = Arc::new(Group {
         library: request.library,
         topics,

@@ -23,7 +23,7 @@ use kt_perf::share_reader::Reader;
 use kt_perf::stats::java_fixed;
 
 use super::host::Live;
-use super::live_data::Checks;
+use super::live_data::{Checks, mark_member};
 use super::reading::{Reading, ReadingArgs, Request};
 use super::{
     DEFAULT_RECORDS, Defaults, OnSignal, extra_output, kafka_text, prints_kafkas_lines, summary, test_failed, values,
@@ -142,6 +142,7 @@ pub(crate) async fn run(ui: &mut Ui, session: &Session, cluster: Choice, request
     props.set("group.id", &request.group);
     props.set_default("client.id", kt_perf::library::SHARE_CONSUMER_ID);
     target.typed.report_overridden(ui, &props)?;
+    mark_member(ui, &mut props);
     check_names(ui, &props, &request.topic)?;
 
     if let Some(checks) = Checks::connect(ui, &props).await {

@@ -47,7 +47,7 @@ pub const ROWS: &[Row] = &[
         id: "test-on-live-data",
         broker: "--topic orders:1",
         setup: "seq 9 | kt produce orders
-            kt groups reset billing --topic orders --to-earliest --execute
+            kt consume orders -g billing -n 1
             kt perf-test consumer orders -n 1 --group bench",
         harmful: "kt perf-test consumer orders --group billing",
         has_dry_run: false,

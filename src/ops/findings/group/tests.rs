@@ -39,6 +39,7 @@ fn observed(partitions: &[[i64; 3]]) -> Case {
     case.group.members.push(Member {
         host: "/h".to_owned(),
         client_id: "c".to_owned(),
+        rack: None,
         assignment: Vec::new(),
     });
 

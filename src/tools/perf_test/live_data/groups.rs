@@ -1,20 +1,31 @@
 //! Finds the groups of applications among those that read a topic.
 //!
 //! A group is that of a test if its name says so, if its members are tests, or if a test has made its last commits.
+//! A group that a reset has only just put at the start of its topics is nobody's yet.
 
 use std::collections::BTreeSet;
 
 use kt_client::admin::{Admin, GroupOffsets, OffsetAndMetadata};
+use kt_client::props::Properties;
 use kt_formats::TopicPartition;
+use kt_frame::Ui;
+use kt_ops::groups::TEST_MARK;
 use kt_ops::harm::{Harm, HarmId};
-use kt_ops::lag::{self, Group, Report};
+use kt_ops::lag::{self, Group, Member, PartitionLag, Report};
 use kt_ops::write_target::Extents;
 
 use super::sample::Sample;
 use super::{Checks, TEST_CLIENT_IDS};
 
-/// The metadata of a test's commits. The next commit of any other consumer replaces it.
-const MARK: &str = "kt perf-test";
+/// The `client.rack` of a test's members. No broker has it, so it changes neither assignments nor fetches.
+const MEMBER_MARK: &str = "kt-perf-test";
+
+/// Lets other tests recognize a member that has the user's `client.id`. That id stays, because quotas go by it.
+pub(in crate::perf_test) fn mark_member(ui: &Ui, props: &mut Properties) {
+    if ui.dialect().has_safeguards() && !props.get("client.id").is_some_and(is_id_of_test) {
+        props.set_default("client.rack", MEMBER_MARK);
+    }
+}
 
 /// The groups of applications, and the offsets of the topics.
 pub(super) struct Applications {
@@ -32,13 +43,15 @@ pub(super) async fn find(admin: &Admin, topics: &[String], only: Option<&str>) -
     groups.retain(|group| only.is_none_or(|name| group.name == name));
     groups.retain(|group| !group.partitions.is_empty() && !is_named_like_a_test(&group.name));
     groups.retain(|group| group.members.is_empty() || has_foreign_members(group));
+    // The user has named this group for the test. Any other may wait for its application's first start.
+    groups.retain(|group| only.is_none() || !is_unused(group, &report));
 
     let stopped = groups.iter().filter(|group| group.members.is_empty());
     let queries: Vec<_> = stopped.map(|group| (group.name.clone(), None)).collect();
     for (name, offsets) in admin.list_group_offsets(&queries, false).await {
         let commits = commits_in(topics, offsets.unwrap_or_default());
 
-        if !commits.is_empty() && commits.iter().all(|(_, commit)| commit.metadata == MARK) {
+        if !commits.is_empty() && commits.iter().all(|(_, commit)| commit.metadata == TEST_MARK) {
             groups.retain(|group| group.name != name);
         }
     }
@@ -50,10 +63,22 @@ pub(super) fn is_named_like_a_test(group: &str) -> bool {
     group.split(['-', '_', '.']).any(|word| word == "perf") || group.starts_with("console-consumer-")
 }
 
-fn has_foreign_members(group: &Group) -> bool {
-    let is_test = |client_id: &str| TEST_CLIENT_IDS.iter().any(|id| client_id.starts_with(id));
+fn is_id_of_test(client_id: &str) -> bool {
+    TEST_CLIENT_IDS.iter().any(|id| client_id.starts_with(id))
+}
 
-    group.members.iter().any(|member| !is_test(&member.client_id))
+fn has_foreign_members(group: &Group) -> bool {
+    let is_test = |member: &Member| is_id_of_test(&member.client_id) || member.rack.as_deref() == Some(MEMBER_MARK);
+
+    !group.members.iter().all(is_test)
+}
+
+/// Whether no consumer has ever joined the group, and none has committed progress without joining.
+fn is_unused(group: &Group, report: &Report) -> bool {
+    let is_at_start =
+        |row: &PartitionLag| report.partition(&row.partition).and_then(|found| found.start) == Some(row.offset);
+
+    group.protocol_type.is_empty() && group.members.is_empty() && group.partitions.iter().all(is_at_start)
 }
 
 fn commits_in(topics: &[String], offsets: GroupOffsets) -> Vec<(TopicPartition, OffsetAndMetadata)> {
@@ -118,7 +143,7 @@ impl NewGroup {
 
         let mut commits = commits_in(&self.topics, offsets.collect());
         for (_, commit) in &mut commits {
-            MARK.clone_into(&mut commit.metadata);
+            TEST_MARK.clone_into(&mut commit.metadata);
         }
 
         // The coordinator refuses this while the group has members. If those are tests, the last one marks it.

@@ -20,7 +20,7 @@ use kt_ops::operations::Command;
 use kt_ops::spelling::slip_of;
 use kt_perf::library::{CONSUMER_ID, PRODUCER_ID, SHARE_CONSUMER_ID};
 
-pub(super) use self::groups::NewGroup;
+pub(super) use self::groups::{NewGroup, mark_member};
 use self::topic::Topic;
 pub(super) use self::writing::{Load, Values};
 use super::new_topic::MissingTopic;
