@@ -324,6 +324,15 @@ fn check_with_own_validator(name: &str, value: &str) -> Result<(), ConfigError> 
     Err(ConfigError::invalid_mode(name, value, rule))
 }
 
+/// Whether a property may decide where a client connects to, or how it authenticates. Keys that Kafka does not define
+/// count as well, because they configure tunnels and the login modules of cloud providers.
+#[doc(hidden)]
+pub fn is_for_connecting(key: &str) -> bool {
+    const PREFIXES: [&str; 6] = ["bootstrap.", "client.id", "client.dns.", "sasl.", "security.", "ssl."];
+
+    !is_defined(key) || PREFIXES.iter().any(|prefix| key.starts_with(prefix))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -15,9 +15,6 @@ use super::pool::Pool;
 use crate::config_def;
 use crate::props::Properties;
 
-/// The prefixes of the Kafka properties that decide where a client connects to, and how it authenticates.
-const CONNECTION_KEYS: [&str; 6] = ["bootstrap.", "client.id", "client.dns.", "sasl.", "security.", "ssl."];
-
 /// The state that the clients of one cluster share.
 #[derive(Debug, Default)]
 pub(crate) struct Cluster {
@@ -35,12 +32,8 @@ struct SharingKey(BTreeMap<String, String>);
 
 impl SharingKey {
     fn of(props: &Properties) -> Self {
-        // Keys that Kafka does not define count as well, because they configure tunnels and the login modules of cloud
-        // providers.
-        let matters =
-            |key: &str| !config_def::is_defined(key) || CONNECTION_KEYS.iter().any(|prefix| key.starts_with(prefix));
+        let entries = props.iter().filter(|(key, _)| config_def::is_for_connecting(key));
 
-        let entries = props.iter().filter(|(key, _)| matters(key));
         Self(entries.map(|(key, value)| (key.to_owned(), value.to_owned())).collect())
     }
 }

@@ -66,6 +66,7 @@ impl Session {
     /// Finds the cluster that `given` means, as [`Choice::in_context`] describes.
     pub fn choose_with(&self, ui: &Ui, given: ConnectionOptions<'_>) -> CliResult<Choice> {
         let context = ui.common.value(crate::args::opts::CONTEXT)?;
+        ui.resolve_connection(&given);
 
         Choice::in_context(ui, self, context, given)
     }

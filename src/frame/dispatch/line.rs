@@ -236,6 +236,7 @@ pub fn take_options_of_frame(ui: &mut Ui, line: &mut Line) -> CliResult {
     };
     let connection: Vec<_> = line.options().filter_map(for_any_command).collect();
     ui.connection_options = tokens::join(&connection);
+    ui.resolved_connection.take();
 
     line.replace_options(|line, option| {
         match (option.long.as_deref(), &option.value) {

@@ -74,6 +74,8 @@ pub struct Ui {
     pub command_line: Vec<String>,
     /// The options with which the user has chosen the cluster.
     pub connection_options: Vec<String>,
+    /// What the command line has given in other ways, such as `--producer-props`, as options that any command takes.
+    pub(crate) resolved_connection: std::cell::RefCell<Vec<String>>,
     /// Those of `kt batch`, which apply to its lines that name no cluster.
     pub(crate) connection_options_of_batch: Vec<String>,
     /// The options of the command line that only earlier releases of Kafka had.
@@ -144,6 +146,7 @@ impl Ui {
             typed_line: Vec::new(),
             command_line: Vec::new(),
             connection_options: Vec::new(),
+            resolved_connection: Default::default(),
             connection_options_of_batch: Vec::new(),
             removed_options: Vec::new(),
             is_dry_run: Cell::new(false),
@@ -172,6 +175,7 @@ impl Ui {
             typed_line: Vec::new(),
             command_line: Vec::new(),
             connection_options: Vec::new(),
+            resolved_connection: Default::default(),
             connection_options_of_batch: Vec::new(),
             removed_options: Vec::new(),
             is_dry_run: Cell::new(false),
