@@ -219,6 +219,8 @@ pub struct Choice {
     source: Source,
     /// Whether `KT_CONTEXT` has chosen its context.
     has_context_of_shell: bool,
+    /// Whether `KT_BOOTSTRAP_SERVER` is empty, and nothing but a default has chosen the cluster.
+    passes_over_variable: bool,
     provenance: Provenance,
     /// The protected context that it comes from, if the id of its cluster is not known yet.
     unidentified_context: Option<String>,
@@ -379,9 +381,17 @@ impl Choice {
             kcat::combine(&mut props, &typed)?;
             unused_keys = kcat::unused(&props, &typed);
         }
+        let falls_back = matches!(found, None | Some((_, Source::Context(_)))) && !names_context;
+        let passes_over_variable = falls_back && std::env::var_os(BOOTSTRAP_VARIABLE).is_some();
+
         let default = || (Bootstrap::Servers(DEFAULT_BOOTSTRAP_SERVER.to_owned()), Source::Default);
         let (bootstrap, source) = found.unwrap_or_else(default);
-        let mut connect = effective(bootstrap, props.observed_by(&Observer::default()));
+        let observer = Observer::default();
+        if dialect.has_safeguards() {
+            observer.on_other_cluster(OnOtherCluster::Fail);
+        }
+
+        let mut connect = effective(bootstrap, props.observed_by(&observer));
         connect.props.set_context(context_name.clone());
         ignore_foreign_services(&mut connect);
 
@@ -393,6 +403,7 @@ impl Choice {
             connect,
             source,
             has_context_of_shell,
+            passes_over_variable,
             provenance,
             unidentified_context,
             overridden_context,
@@ -447,6 +458,8 @@ impl Choice {
     /// # Errors
     /// The command would change a protected cluster, and `--yes` is missing.
     pub fn open(mut self, ui: &Ui, session: &Session, access: Access) -> CliResult<Target> {
+        self.refuse_empty_variable()?;
+
         let dialect = ui.dialect();
         if let Some(trial) = session.trial() {
             return Ok(Target {
@@ -482,6 +495,17 @@ impl Choice {
             pool: session.pool(),
             ..self.into_target(dialect, access)
         })
+    }
+
+    /// A script that has meant to set the variable must not reach the default cluster instead.
+    fn refuse_empty_variable(&self) -> Result<(), ApiError> {
+        if self.passes_over_variable {
+            return Err(ApiError::config(format!(
+                "{BOOTSTRAP_VARIABLE} is empty; set it to HOST:PORT, or run 'unset {BOOTSTRAP_VARIABLE}' to use {}",
+                self.bootstrap_servers()
+            )));
+        }
+        Ok(())
     }
 
     /// Refuses properties whose servers are another cluster than that of `--context`. Opening the cluster includes this.
@@ -614,6 +638,7 @@ impl Choice {
     /// # Errors
     /// The properties are invalid.
     pub fn servers(&self) -> Result<Servers, ApiError> {
+        self.refuse_empty_variable()?;
         Route::of(self.props())?;
         Servers::from_connect(&self.connect)
     }
