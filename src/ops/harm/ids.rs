@@ -94,7 +94,7 @@ harms! {
     UNENCRYPTED_COPY = "unencrypted-copy":
         "copying an encrypted backup to one that is not encrypted";
     UNMATCHED_GUARD = "unmatched-guard":
-        "an exclusion, a mask or a check whose name or pattern looks mistyped, and so protects nothing";
+        "an exclusion, a mask, a filter or a check whose name or pattern looks mistyped, and so protects nothing";
     UNFILLED_TABLE = "unfilled-table":
         "a SQL join that runs before its table is filled";
 }

@@ -4,6 +4,8 @@
 use std::fmt::Write;
 use std::str::FromStr;
 
+use serde_json::Value;
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Part {
     Key,
@@ -48,6 +50,11 @@ impl FromStr for Path {
 }
 
 impl Path {
+    /// Whether `json` has the path, even with a null there.
+    pub fn is_in(&self, json: &Value) -> bool {
+        has_steps(json, &self.steps)
+    }
+
     fn parse(text: &str) -> Option<Self> {
         let (part, mut rest) = match (text.strip_prefix("key"), text.strip_prefix("value")) {
             (Some(rest), _) => (Part::Key, rest),
@@ -109,6 +116,20 @@ pub(super) fn as_jq(steps: &[Step]) -> String {
         };
     }
     code
+}
+
+/// Any item of a list will do for an index, because the list may be longer in the record that a filter looks for.
+fn has_steps(json: &Value, steps: &[Step]) -> bool {
+    let Some((step, rest)) = steps.split_first() else {
+        return true;
+    };
+
+    match (step, json) {
+        (Step::Field(name), _) => json.get(name).is_some_and(|value| has_steps(value, rest)),
+        (_, Value::Array(items)) => rest.is_empty() || items.iter().any(|item| has_steps(item, rest)),
+        (Step::Each, Value::Object(fields)) => rest.is_empty() || fields.values().any(|value| has_steps(value, rest)),
+        _ => rest.is_empty() && json.is_null(),
+    }
 }
 
 #[cfg(test)]

@@ -78,6 +78,9 @@ impl Verb for Args {
         if let Some(e) = &survey.ledger_error {
             return Err(CliError::failed(format!("{e}; nothing was sent")));
         }
+        if let Some(harm) = survey.unmatched_field() {
+            ui.consent().permit(harm)?;
+        }
         if !ui.wants_data() {
             ui.announce(|ui| survey::print_groups(ui, &survey.groups))?;
         }

@@ -1,7 +1,7 @@
 //! Finds what a copy would destroy, duplicate or expose, before anything is written. Each such harm is avoided where
 //! the right result is plain, and otherwise refused unless the user accepts it.
 //!
-//! - [`exclusions`] and [`masks`] notice a guard that is mistyped.
+//! - [`exclusions`] and [`unmatched_fields`] notice a guard that is mistyped.
 //! - [`retention`] keeps the target from deleting the copied records, and [`compaction`] from losing or splitting keys.
 //! - [`filtered_keys`] keeps a filter from leaving deleted keys and outdated values in the target.
 //! - [`order`] keeps a record from replacing a later one that another copy has brought.
@@ -17,11 +17,11 @@ mod compaction;
 pub(crate) mod exclusions;
 pub(crate) mod filtered_keys;
 mod groups;
-pub(crate) mod masks;
 mod newer_keys;
 mod order;
 mod repeats;
 mod retention;
+pub(crate) mod unmatched_fields;
 
 use std::collections::{BTreeMap, HashMap};
 

@@ -14,13 +14,14 @@ use futures_util::FutureExt;
 use futures_util::future::LocalBoxFuture;
 use kt_formats::TopicPartition;
 use kt_formats::record::{Batch, Record};
+use kt_ops::records::Filter;
 
 use crate::accounting::purges;
 use crate::accounting::shortfall::Shortfall;
 use crate::catalog::SchemaTranslator;
 use crate::cluster;
 use crate::error::{Error, Result};
-use crate::hazards::masks;
+use crate::hazards::unmatched_fields;
 use crate::options::Start;
 use crate::planning::job::{Job, Prepared};
 use crate::planning::read_plan::ReadPlan;
@@ -42,7 +43,7 @@ pub struct DryRun {
 
 impl Job {
     pub(crate) async fn look_ahead(&mut self) -> Result {
-        self.read_plan.check_sizes_and_masks().await?;
+        self.read_plan.check_sizes_and_fields().await?;
         if let Prepared::Cluster(target) = &mut self.target {
             // `history` is what earlier copies to this target have recorded in their ledger files.
             // Their check refuses to restore a backup into its original topic while that still has the records.
@@ -153,12 +154,12 @@ impl ReadPlan {
         samples
     }
 
-    /// Checks that every record fits into the target, and that every mask finds its field. A mistyped mask would expose
-    /// what it should hide.
+    /// Checks that every record fits into the target, and that every mask and filter finds its field. A mistyped one
+    /// would expose what it should hide.
     ///
     /// If a topic allows larger batches in the source than in the target, reading goes on to the end. Otherwise it
-    /// stops as soon as there is a record to copy and each mask has matched.
-    async fn check_sizes_and_masks(&mut self) -> Result {
+    /// stops as soon as there is a record to copy and each field has been found.
+    async fn check_sizes_and_fields(&mut self) -> Result {
         let shapers = self.shapers(None);
         let masks = &self.options.masks;
 
@@ -169,8 +170,12 @@ impl ReadPlan {
         };
         let reads_all = (0..self.topics.len()).any(may_be_too_large);
 
+        let filters = &self.options.selection.filters;
+        let lacks_filtered_field =
+            || !self.to_read.are_fields_checked && !filters.iter().all(Filter::has_matched_field);
+
         let mut ranges = self.to_read.ranges.clone();
-        if reads_all && masks.is_empty() {
+        if reads_all && masks.is_empty() && !lacks_filtered_field() {
             // Only the sizes need a check, so the other topics are not read.
             ranges.retain(|range| may_be_too_large(range.partition.topic));
         }
@@ -179,7 +184,7 @@ impl ReadPlan {
         let mut mask_hits = vec![false; masks.len()];
         let mut similar_fields = vec![None; masks.len()];
         let mut has_records = false;
-        while reads_all || !has_records || mask_hits.contains(&false) {
+        while reads_all || !has_records || mask_hits.contains(&false) || lacks_filtered_field() {
             let Some(fetched) = scan.next_load().await? else { break };
 
             // Shaping fails for a record that is too large.
@@ -187,16 +192,21 @@ impl ReadPlan {
             let pieces = shapers[topic].shape(&fetched, &mut mask_hits)?;
             has_records |= pieces.iter().any(|piece| piece.batch.is_some());
 
-            masks::look_for_similar_fields(masks, &mask_hits, &fetched, &mut similar_fields)?;
+            unmatched_fields::look_for_similar_fields(masks, &mask_hits, &fetched, &mut similar_fields)?;
         }
 
-        masks::refuse_near_misses(&self.options, &mask_hits, &similar_fields)?;
+        unmatched_fields::refuse_near_misses(&self.options, &mask_hits, &similar_fields)?;
 
-        // Once the masks have been checked, the few records that come later may well lack a field.
-        if has_records && !self.to_read.are_masks_checked {
-            masks::require_hits(&self.options, &mask_hits)?;
-            self.to_read.are_masks_checked = true;
+        // Once the fields have been checked, the few records that come later may well lack one.
+        if self.to_read.are_fields_checked {
+            return Ok(());
         }
+        if !has_records {
+            return unmatched_fields::require_filtered_fields(&self.options);
+        }
+
+        unmatched_fields::require_hits(&self.options, &mask_hits)?;
+        self.to_read.are_fields_checked = true;
         Ok(())
     }
 

@@ -15,6 +15,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::ops::Range;
 
 use kt_client::wording;
+use kt_ops::records::Filter;
 
 use crate::accounting::account::{Account, Ids};
 use crate::accounting::lineage::{self, Lineage};
@@ -45,8 +46,10 @@ impl Job {
         self.check_earlier_runs(&mut resume_points, tell).await?;
 
         let has_read_records = resume_points.values().any(|point| point.account.mark.is_some());
-        let has_no_masks = self.read_plan.options.masks.is_empty();
-        self.read_plan.to_read.are_masks_checked = has_no_masks || (has_read_records && self.target.has_copies()?);
+        let options = &self.read_plan.options;
+        let names_no_field =
+            options.masks.is_empty() && options.selection.filters.iter().all(Filter::has_matched_field);
+        self.read_plan.to_read.are_fields_checked = names_no_field || (has_read_records && self.target.has_copies()?);
         self.rewind_emptied_partitions(&mut resume_points, tell).await?;
 
         let consumed = self.read_plan.consumed().await?;

@@ -115,8 +115,8 @@ pub(crate) struct OffsetsToRead {
     pub gaps: Vec<Shortfall>,
     /// The partitions that continue from an earlier run.
     pub resumed: HashSet<SourcePartition>,
-    /// Whether the masks have been tried on records, by this run or an earlier one.
-    pub are_masks_checked: bool,
+    /// Whether the masks and filters have been tried on records, by this run or an earlier one.
+    pub are_fields_checked: bool,
     /// The tombstones that a backup has missed, and gets in this run.
     pub missed_tombstones: HashMap<SourcePartition, MissedTombstones>,
     /// The tombstones that are copied although the filters drop them, because the target has their keys.

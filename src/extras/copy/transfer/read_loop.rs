@@ -38,7 +38,7 @@ use crate::backup::Pruned;
 use crate::catalog::SchemaTranslator;
 use crate::cluster::survey;
 use crate::error::{Error, Result, refused};
-use crate::hazards::{filtered_keys, masks};
+use crate::hazards::{filtered_keys, unmatched_fields};
 use crate::inventory::{Topic, TopicDetails};
 use crate::options::Handover;
 use crate::planning::read_plan::ReadPlan;
@@ -115,7 +115,7 @@ pub(crate) struct ReadLoop<'a> {
     pending_groups: Option<GroupOffsets>,
     /// What was deleted from repartition topics before it was read, and is not yet known to be a purge or a loss.
     unexplained_deletions: Vec<OffsetRange>,
-    are_masks_checked: bool,
+    are_fields_checked: bool,
     /// The tombstones that are yet to be written.
     missed_tombstones: HashMap<SourcePartition, MissedTombstones>,
     /// The partitions in whose ranges compaction has left holes.
@@ -178,7 +178,7 @@ impl<'a> ReadLoop<'a> {
             started_ms: now_ms(),
             pending_groups: GroupOffsets::of_plan(read_plan),
             unexplained_deletions: Vec::new(),
-            are_masks_checked: read_plan.to_read.are_masks_checked,
+            are_fields_checked: read_plan.to_read.are_fields_checked,
             missed_tombstones: read_plan.to_read.missed_tombstones.clone(),
             with_holes: BTreeSet::new(),
             suspects: BTreeMap::new(),
@@ -381,10 +381,10 @@ impl<'a> ReadLoop<'a> {
         let completed = completed.as_ref().unwrap_or(fetched);
         let pieces = self.shapers[from.topic].shape_with_added(completed, &added, &mut mask_hits)?;
 
-        // A copy that follows its source may have begun without any record on which to try its masks.
-        if !self.are_masks_checked && pieces.iter().any(|piece| piece.batch.is_some()) {
-            masks::require_hits(options, &mask_hits)?;
-            self.are_masks_checked = true;
+        // A copy that follows its source may have begun without any record on which to try its masks and filters.
+        if !self.are_fields_checked && pieces.iter().any(|piece| piece.batch.is_some()) {
+            unmatched_fields::require_hits(options, &mask_hits)?;
+            self.are_fields_checked = true;
         }
 
         // The account remembers whether schema ids were kept or translated, so that a mix of both is noticed.

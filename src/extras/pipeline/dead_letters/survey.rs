@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashMap};
 
+use kt_ops::harm::Harm;
 use kt_ops::records::{Filter, NothingJudged};
 use kt_ops::words::count;
 use serde_json::{Value, json};
@@ -213,6 +214,11 @@ impl Survey {
     /// It is unknown which dead letters match the filters.
     pub fn ensure_judged(&self) -> Result<(), NothingJudged> {
         Filter::ensure_judged(&self.sorter.choice.selection.filters)
+    }
+
+    /// What keeps the letters from being replayed by their filters.
+    pub fn unmatched_field(&self) -> Option<Harm> {
+        Filter::unmatched_field(&self.sorter.choice.selection.filters)
     }
 
     /// What may explain the list.

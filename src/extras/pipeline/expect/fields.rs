@@ -72,7 +72,7 @@ impl FieldNames {
             };
 
             self.unseen_paths
-                .retain(|(_, path)| path.part != part || !has_path(&json, &path.steps));
+                .retain(|(_, path)| path.part != part || !path.is_in(&json));
             self.add_fields(&json, &mut part.name().to_owned());
         }
     }
@@ -170,20 +170,6 @@ fn names_of(path: &Path) -> Vec<String> {
         Step::Each | Step::Index(_) => None,
     });
     names.collect()
-}
-
-/// Any item of a list will do for an index, because the list may be longer in the record that a filter looks for.
-fn has_path(json: &Value, steps: &[Step]) -> bool {
-    let Some((step, rest)) = steps.split_first() else {
-        return true;
-    };
-
-    match (step, json) {
-        (Step::Field(name), _) => json.get(name).is_some_and(|value| has_path(value, rest)),
-        (_, Value::Array(items)) => rest.is_empty() || items.iter().any(|item| has_path(item, rest)),
-        (Step::Each, Value::Object(fields)) => rest.is_empty() || fields.values().any(|value| has_path(value, rest)),
-        _ => rest.is_empty() && json.is_null(),
-    }
 }
 
 /// The paths that a filter follows from the top of a key or a value.

@@ -3,7 +3,8 @@
 //! A filter has three possible results: yes, no, and unknown. The result is unknown if the filter cannot be evaluated
 //! for a record, for example because the value is not JSON. Commands that write use that result as it is. Commands that
 //! only show records fall back to a best guess, and count such records for a note at the end. They fail if a filter
-//! has only guessed.
+//! has only guessed. Commands that write or commit also need a record that has the filter's field: see
+//! [`Filter::unmatched_field`].
 //!
 //! Read `parse` first, which turns text into a condition, and then `evaluate`, which applies it. `unknown` lists the
 //! reasons for an unknown result, `sieve` is a fast path that avoids parsing JSON, and `spelling` chooses between
@@ -29,7 +30,8 @@ use self::sieve::Prefilter;
 use self::unknown::Outcome;
 pub use self::unknown::Reason;
 use super::Received;
-use super::path::{Part, Step};
+use super::path::{Part, Path, Step};
+use crate::harm::{Harm, HarmId};
 use crate::jq::{Jq, Json};
 use crate::words::count;
 
@@ -41,6 +43,9 @@ pub struct Filter {
     /// Whether any record has been tested, and whether any had the field. See [`Filter::unseen_fields`].
     was_tried: AtomicBool,
     has_seen_field: AtomicBool,
+    /// Whether any record has passed, and whether any has not.
+    has_accepted: AtomicBool,
+    has_rejected: AtomicBool,
     /// Whether the result was known for any record that has the key, value or header that the filter tests.
     has_judged: AtomicBool,
     /// How many records were shown or skipped although this filter could not be evaluated for them.
@@ -193,6 +198,8 @@ impl Filter {
             condition: parse::condition(text).map_err(|why| format!("filter '{text}': {why}"))?,
             was_tried: AtomicBool::new(false),
             has_seen_field: AtomicBool::new(false),
+            has_accepted: AtomicBool::new(false),
+            has_rejected: AtomicBool::new(false),
             has_judged: AtomicBool::new(false),
             unevaluated: AtomicUsize::new(0),
             first_unevaluated: OnceLock::new(),
@@ -223,7 +230,40 @@ impl Filter {
         if is_first_judgement {
             self.has_judged.store(true, Relaxed);
         }
+
+        if !self.has_seen_field.load(Relaxed) && self.condition.field.has_data(record) {
+            self.has_accepted.fetch_or(outcome == Truth::Yes, Relaxed);
+            self.has_rejected.fetch_or(outcome == Truth::No, Relaxed);
+        }
         outcome
+    }
+
+    /// The harm of writing or committing by a filter whose field was in none of the records so far. If that field is
+    /// mistyped, `!=` lets through what it should keep out, and `=` passes over what it should find.
+    pub fn unmatched_field(filters: &[Self]) -> Option<Harm> {
+        let filter = filters.iter().find(|filter| filter.is_unmatched())?;
+
+        Some(Harm::new(
+            HarmId::UNMATCHED_GUARD,
+            format!(
+                "the filter '{}' checks nothing: no record has {}",
+                filter.text,
+                filter.field_in_words()
+            ),
+            "correct the name",
+        ))
+    }
+
+    /// Whether [`Self::unmatched_field`] can find no harm in this filter any more, whatever records follow.
+    pub fn has_matched_field(&self) -> bool {
+        // A condition in jq may name several fields, and only the first is looked for.
+        let tells_records_apart = self.has_accepted.load(Relaxed) && self.has_rejected.load(Relaxed);
+
+        matches!(self.condition.field, Field::Whole(_)) || self.has_seen_field.load(Relaxed) || tells_records_apart
+    }
+
+    fn is_unmatched(&self) -> bool {
+        self.was_tried.load(Relaxed) && !self.has_matched_field()
     }
 
     /// For the end of a command that has shown or skipped records by [`Self::test_all`].
@@ -269,8 +309,24 @@ impl Filter {
 
         if is_telling && !self.has_seen_field.load(Relaxed) {
             self.was_tried.store(true, Relaxed);
-            self.has_seen_field
-                .fetch_or(self.condition.field.is_in(record), Relaxed);
+
+            let has_field = self.condition.field.is_in(record) || self.has_null_field(record);
+            self.has_seen_field.fetch_or(has_field, Relaxed);
+        }
+    }
+
+    /// A path gives null also for a missing field, so this looks at the JSON itself.
+    fn has_null_field(&self, record: &Received<'_>) -> bool {
+        let Field::Inside(part, _) = self.condition.field else {
+            return false;
+        };
+        let Some(bytes) = bytes_of(record, part).filter(|bytes| memchr::memmem::find(bytes, b"null").is_some()) else {
+            return false;
+        };
+
+        match (self.condition.name.parse::<Path>(), serde_json::from_slice(bytes)) {
+            (Ok(path), Ok(json)) => path.is_in(&json),
+            _ => false,
         }
     }
 
@@ -410,16 +466,18 @@ impl Filter {
     /// A note for each filter whose field was in none of the records so far.
     pub fn unseen_fields(filters: &[Self]) -> impl Iterator<Item = String> {
         let is_unseen = |filter: &&Self| filter.was_tried.load(Relaxed) && !filter.has_seen_field.load(Relaxed);
-        filters.iter().filter(is_unseen).map(|filter| {
-            let Condition { field, name, .. } = &filter.condition;
-            let what = match field {
-                Field::Whole(Part::Key) => "a key".to_owned(),
-                Field::Whole(Part::Value) => "a value".to_owned(),
-                Field::Inside(..) => format!("JSON with the field {name}"),
-                Field::Header(name) => format!("the header {name}"),
-            };
-            format!("filter '{}': no record had {what}", filter.text)
-        })
+        let note = |filter: &Self| format!("filter '{}': no record had {}", filter.text, filter.field_in_words());
+
+        filters.iter().filter(is_unseen).map(note)
+    }
+
+    fn field_in_words(&self) -> String {
+        match &self.condition.field {
+            Field::Whole(Part::Key) => "a key".to_owned(),
+            Field::Whole(Part::Value) => "a value".to_owned(),
+            Field::Inside(..) => format!("JSON with the field {}", self.condition.name),
+            Field::Header(name) => format!("the header {name}"),
+        }
     }
 }
 

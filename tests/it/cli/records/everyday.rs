@@ -122,7 +122,11 @@ fn a_filter_says_when_no_record_had_its_field() {
     user.succeed(r#"echo '{"n":1}' | kt produce t"#);
     assert_eq!(user.succeed("kt consume t --filter 'value.n == 1' 2>&1"), "{\"n\":1}\n");
     let note = "filter 'value.m=1': no record had JSON with the field value.m";
-    for line in ["consume t", "consume t -l1", "copy --topic t --to ./backup"] {
+    for line in [
+        "consume t",
+        "consume t -l1",
+        "copy --topic t --to ./backup --accept unmatched-guard",
+    ] {
         let said = user.succeed(&format!("kt {line} --filter value.m=1 2>&1"));
         assert!(said.contains(note), "{line}: {said}");
     }

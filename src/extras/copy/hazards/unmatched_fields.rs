@@ -1,8 +1,9 @@
-//! Notices a `--mask` whose path is mistyped, and which would therefore expose what it should hide.
+//! Notices a `--mask` or a `--filter` whose path is mistyped, and which would therefore expose what it should hide.
 //!
 //! `hits` says for each mask whether it has found its field in any record.
 
 use kt_ops::harm::{Harm, HarmId};
+use kt_ops::records::Filter;
 
 use crate::error::Result;
 use crate::options::Options;
@@ -11,6 +12,8 @@ use crate::transfer::source::FetchedBatches;
 
 /// For the first records that a copy gets.
 pub(crate) fn require_hits(options: &Options, hits: &[bool]) -> Result {
+    require_filtered_fields(options)?;
+
     for (mask, has_hit) in options.masks.iter().zip(hits) {
         if !has_hit {
             options.permit(Harm::new(
@@ -21,6 +24,13 @@ pub(crate) fn require_hits(options: &Options, hits: &[bool]) -> Result {
         }
     }
     Ok(())
+}
+
+pub(crate) fn require_filtered_fields(options: &Options) -> Result {
+    match Filter::unmatched_field(&options.selection.filters) {
+        Some(harm) => options.permit(harm),
+        None => Ok(()),
+    }
 }
 
 /// Notes, for each mask without a hit, a field that it may have been meant for.
