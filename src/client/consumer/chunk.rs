@@ -109,6 +109,12 @@ impl Chunk {
         self.fetched.batches().map_err(corrupt)
     }
 
+    /// Whether compaction has removed records from the chunk's batches, or whole batches before or between them.
+    #[doc(hidden)]
+    pub fn has_holes(&self) -> bool {
+        self.fetched.has_holes()
+    }
+
     /// Calls `each` for the records in range, until it breaks. Returns the next offset to read.
     ///
     /// # Errors

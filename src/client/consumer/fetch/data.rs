@@ -433,6 +433,23 @@ impl Fetched {
         Ok(batches)
     }
 
+    /// Only the headers of the batches are read. Those before Kafka 0.11 do not tell.
+    pub(in crate::consumer) fn has_holes(&self) -> bool {
+        let mut rest = &self.records[..];
+        let mut expected = self.from;
+
+        while let Ok(Some(bytes)) = next_batch(&mut rest) {
+            if !is_legacy(bytes)
+                && let Ok(Batch { header, .. }) = parse(bytes)
+                && (header.base_offset > expected || header.record_count <= header.last_offset_delta)
+            {
+                return true;
+            }
+            expected = advance_past_batch(expected, bytes);
+        }
+        false
+    }
+
     /// Returns a batch without copying it, or `None` if it is empty, aborted or a control batch.
     fn batch_if_visible(&self, bytes: &[u8], filter: &mut TransactionFilter) -> Result<Option<Bytes>, RecordError> {
         let batch = parse(bytes)?;

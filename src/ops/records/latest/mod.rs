@@ -17,7 +17,7 @@ mod tests;
 use std::collections::HashMap;
 use std::io;
 use std::ops::ControlFlow;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use kt_client::ApiError;
 use kt_formats::{TopicPartition, boxed};
@@ -33,8 +33,6 @@ const TABLE_BYTES: usize = 48 << 20;
 /// How much [`Values::next_batch`] returns at once.
 const BATCH_BYTES: usize = 1 << 20;
 const BATCH_RECORDS: usize = 8192;
-/// After a longer read, compaction may have removed records in favour of others that came during the read.
-const LONG_READ: Duration = Duration::from_secs(5);
 
 /// Which records count.
 #[derive(Clone, Copy, Debug)]
@@ -76,31 +74,35 @@ struct Source {
 #[boxed(?Send)]
 pub async fn find(
     mut partitions: Partitions,
-    spans: Vec<Span>,
+    mut spans: Vec<Span>,
     key: Option<&RawKey>,
     query: Query,
 ) -> Result<Values, ApiError> {
     let mut collector = Collector::new(&spans, key, query, TABLE_BYTES);
 
-    let started = Instant::now();
+    // A key would be missing if its old record was compacted before the reader got there, and the new one is past the
+    // end. That can happen again while the newer records are read, but then it leaves a hole in their offsets.
     collector.read(&partitions, spans.clone()).await?;
+    loop {
+        let newer = spans_after(&mut spans, &mut partitions, query.until_offset).await?;
 
-    // A key would be missing if its old record was compacted before the reader got there, and the new one is past the end.
-    if started.elapsed() > LONG_READ {
-        let newer = spans_after(&spans, &mut partitions, query.until_offset).await?;
+        collector.has_met_compaction = false;
         collector.read(&partitions, newer).await?;
+        if !collector.has_met_compaction {
+            break;
+        }
     }
 
     collector.finish().map_err(file_failed)
 }
 
-/// The offsets that have been written since the ends of `spans` were looked up.
+/// The offsets that have been written since the ends of `spans` were looked up. Moves those ends past them.
 async fn spans_after(
-    spans: &[Span],
+    spans: &mut [Span],
     partitions: &mut Partitions,
     until_offset: Option<i64>,
 ) -> Result<Vec<Span>, ApiError> {
-    let old_ends: HashMap<_, _> = spans.iter().map(|span| (&span.partition, span.end)).collect();
+    let mut ends: HashMap<_, _> = spans.iter_mut().map(|span| (&span.partition, &mut span.end)).collect();
 
     let (mut newer, gaps) = Range::ALL.spans(partitions).await?;
     if let Some(gap) = gaps.first() {
@@ -108,11 +110,13 @@ async fn spans_after(
     }
 
     newer.retain_mut(|span| {
-        let (Some(&Some(start)), Some(end)) = (old_ends.get(&span.partition), span.end) else {
+        let (Some(Some(known_end)), Some(end)) = (ends.get_mut(&span.partition), span.end) else {
             return false;
         };
+        let start = *known_end;
         let end = end.min(until_offset.unwrap_or(i64::MAX));
 
+        *known_end = end.max(start);
         span.start = start;
         span.end = Some(end);
         start < end
@@ -127,6 +131,8 @@ struct Collector<'a> {
     table: Table,
     keyless_records: u64,
     keyed_records: u64,
+    /// Whether compaction had removed any of the offsets that were read.
+    has_met_compaction: bool,
 }
 
 impl<'a> Collector<'a> {
@@ -147,6 +153,7 @@ impl<'a> Collector<'a> {
             sources,
             keyless_records: 0,
             keyed_records: 0,
+            has_met_compaction: false,
         }
     }
 
@@ -191,6 +198,8 @@ impl<'a> Collector<'a> {
         let Some(source) = self.index_of(chunk.partition()) else {
             return Ok(());
         };
+
+        self.has_met_compaction = self.has_met_compaction || chunk.has_holes();
 
         // A record with an early timestamp still replaces those before it, so the start of the range applies later.
         chunk.keep_times(Times {
