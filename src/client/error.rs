@@ -257,6 +257,12 @@ impl ApiError {
         self.exception() == "SslAuthenticationException"
     }
 
+    /// Whether an address leads to another cluster than the one that the command has reached first.
+    #[doc(hidden)]
+    pub fn is_other_cluster(&self) -> bool {
+        self.reasons().any(|e| e.code == ErrorCode::INCONSISTENT_CLUSTER_ID)
+    }
+
     /// Whether the user lacks an ACL (Kafka: `AuthorizationException`).
     pub fn is_authorization(&self) -> bool {
         matches!(

@@ -5,6 +5,7 @@
 //! 1. Until the first connection: after a second, it probes the bootstrap servers itself, and after two seconds it
 //!    reports the result. It gives up at the deadline, or at once if waiting cannot help, as with wrong credentials.
 //! 2. Afterwards: it reports outages, and the brokers, partitions and coordinators that slow requests are waiting for.
+//!    It gives up if another cluster has taken the place of the first, or if an outage exceeds [`Observer::wait_limit`].
 //!
 //! The clients send a [`Report`] to their shared [`Observer`] when they start, when a node responds, and when a
 //! connection fails. A "probe" is a connection attempt of the watch itself (`Servers::survey_by`). Its result is a
@@ -39,6 +40,8 @@ const RETRY_DELAY: Duration = Duration::from_millis(500);
 const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long failed connections are ignored while the cluster works. One of its brokers may be down for days.
 const FAILURE_COOLDOWN: Duration = Duration::from_secs(10);
+/// How long a command has after the limit for waits to end by itself, and to report what it has missed.
+const TIME_TO_REPORT: Duration = Duration::from_secs(2);
 
 /// How long a request must wait before it is reported. A new leader is usually elected sooner.
 const SLOW_CALL: Duration = Duration::from_secs(3);
@@ -50,9 +53,23 @@ const REPEAT_AFTER: Duration = Duration::from_secs(30);
 /// Receives lines for the user that belong together.
 pub type Tell<'a> = &'a (dyn Fn(&[String]) + Sync);
 
-/// Why the watch gave up: the lines that have not been reported yet, and advice.
+/// Why the watch gave up.
 #[derive(Debug)]
-pub struct GaveUp(pub Vec<String>);
+pub struct GaveUp {
+    /// The lines that have not been reported yet, and advice.
+    pub lines: Vec<String>,
+    /// Whether the cluster has worked before, so that the command may have done a part of its work.
+    pub has_worked: bool,
+}
+
+impl GaveUp {
+    fn after_working(why: String) -> Self {
+        Self {
+            lines: vec![why],
+            has_worked: true,
+        }
+    }
+}
 
 /// While a watch exists, the observer's clients wait for the cluster's first response without a timeout of their own.
 /// Once it is dropped, their own timeouts apply again.
@@ -93,8 +110,8 @@ impl Watch {
         })
     }
 
-    /// Watches the cluster, and returns only if it never works, or if its tunnel may not be opened again. Any other
-    /// outage is reported, and waited out.
+    /// Watches the cluster, and returns only if it gives up. Without a [`Observer::wait_limit`], an outage is reported,
+    /// and waited out.
     pub async fn run(&mut self, notify: Tell<'_>) -> GaveUp {
         let servers = loop {
             if let Some(Report::Started(servers)) = self.reports.recv().await {
@@ -127,6 +144,7 @@ impl Watch {
             gave_up = outages => gave_up,
             never = report_waits(&observer, &servers, &outage, notify) => match never {},
             gave_up = checks => gave_up,
+            gave_up = await_other_cluster(&observer, &servers) => gave_up,
         }
     }
 
@@ -192,8 +210,8 @@ impl Watch {
     }
 
     /// Waits until a connection fails or an outage is suspected, and reports the outage once. Returns when the cluster
-    /// has responded again and [`FAILURE_COOLDOWN`] has passed. Gives up only if the brokers have never been reachable,
-    /// which suggests a wrong configuration, or if the tunnel or proxy has rejected a password.
+    /// has responded again and [`FAILURE_COOLDOWN`] has passed. Gives up if the brokers have never been reachable, which
+    /// suggests a wrong configuration, if the tunnel or proxy has rejected a password, or at the limit for waits.
     async fn report_outage(
         &mut self,
         servers: &Servers,
@@ -210,6 +228,7 @@ impl Watch {
         // the brokers at their advertised addresses.
         let never_worked = started.elapsed() < QUIET_PERIOD;
         let deadline = started + self.limit.max(QUIET_PERIOD);
+        let began = Instant::now();
         sleep(QUIET_PERIOD).await;
 
         let mut reported = Vec::new();
@@ -224,7 +243,10 @@ impl Watch {
             *outage.last_unreachable.lock() = Some(Instant::now());
 
             if let Some(rejection) = self.observer.route().rejection() {
-                return Err(GaveUp(vec![format!("cannot connect to the cluster: {rejection}")]));
+                return Err(GaveUp {
+                    lines: vec![format!("cannot connect to the cluster: {rejection}")],
+                    has_worked: false,
+                });
             }
 
             if reported.is_empty() {
@@ -237,6 +259,16 @@ impl Watch {
             }
 
             let mut retry_at = Instant::now() + QUIET_PERIOD;
+            if let Some(limit) = self.observer.wait_limit().map(|limit| limit + TIME_TO_REPORT) {
+                if began.elapsed() >= limit {
+                    let why = format!(
+                        "no connection to the cluster for {}",
+                        humantime::format_duration(self.limit)
+                    );
+                    return Err(GaveUp::after_working(why));
+                }
+                retry_at = retry_at.min(began + limit);
+            }
             if is_misconfigured {
                 retry_at = retry_at.min(deadline);
             }
@@ -267,7 +299,10 @@ impl Watch {
             "" => why,
             advice => format!("{why}: {advice}"),
         });
-        GaveUp(lines)
+        GaveUp {
+            lines,
+            has_worked: false,
+        }
     }
 
     /// Drains the queue of reports. Clients keep adding to it during an outage, which may last for days.
@@ -319,6 +354,22 @@ pub(crate) async fn probe(observer: &Observer, servers: &Servers) -> Finding {
     }
 }
 
+/// Ends a command whose clients would reconnect for ever, as librdkafka does, although their cluster has been replaced.
+async fn await_other_cluster(observer: &Observer, servers: &Servers) -> GaveUp {
+    loop {
+        sleep(POLL_INTERVAL).await;
+        if !observer.take_other_cluster_sign() {
+            continue;
+        }
+
+        // Most commands end with the same error by themselves.
+        sleep(POLL_INTERVAL).await;
+        if let Some(error) = dependencies::find_other_cluster(observer, servers).await {
+            return GaveUp::after_working(error.text().to_owned());
+        }
+    }
+}
+
 async fn is_cluster_up(observer: &Observer, servers: &Servers) -> bool {
     matches!(probe(observer, servers).await, Finding::Up(_))
 }
@@ -333,7 +384,9 @@ async fn report_waits(observer: &Observer, servers: &Servers, outage: &Outage, n
             continue;
         }
 
-        let slow_call = SLOW_CALL + observer.time_to_connect();
+        // A wait is reported before it times out.
+        let before_limit = observer.wait_limit().map_or(Duration::MAX, |limit| limit / 2);
+        let slow_call = before_limit.min(SLOW_CALL + observer.time_to_connect());
         last_awaited.retain(|_, at| at.elapsed() < REPEAT_AFTER);
         let is_new = |awaited: &Awaited| !last_awaited.contains_key(&awaited.subject);
         let has_new_wait = observer.waits_older_than(slow_call).iter().any(is_new);

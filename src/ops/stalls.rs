@@ -35,6 +35,7 @@ impl StallWatch {
     /// Watches the clients that are made from `props` from now on. Their timeouts and errors stay the same.
     pub fn attach(props: &mut Properties) -> Self {
         let observer = Observer::default();
+        observer.share_cluster_of(&props.observer());
         let reports = observer.listen();
         // Otherwise the clients would wait for the listener to decide when to give up.
         observer.reached();

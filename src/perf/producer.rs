@@ -221,6 +221,7 @@ impl ProducerTest {
             records: plan.records,
             duration: options.duration,
             transaction: plan.transaction_ms.map(millis),
+            stall_limit: Load::stall_limit(&plan.props, options.duration),
         };
         let distinct_values = match options.seed {
             Some(_) => 0,

@@ -149,8 +149,12 @@ impl Admin {
     }
 
     fn new(router: Router) -> Admin {
+        // The observer's listener has the same limit, and knows better why a cluster cannot be reached.
+        const TIME_TO_EXPLAIN: Duration = Duration::from_millis(500);
+        let wait_limit = router.observer().wait_limit();
+
         Admin {
-            timeout: router.config().api_timeout,
+            timeout: wait_limit.map_or(router.config().api_timeout, |limit| limit + TIME_TO_EXPLAIN),
             router,
             unknown_topic_limit: None,
             leader_max_age: cache::RECENT,
@@ -285,6 +289,17 @@ impl Admin {
     pub fn at_broker(&self, id: i32) -> Admin {
         Admin {
             router: self.router.once().at_node(id),
+            ..self.clone()
+        }
+    }
+
+    /// Returns a clone for a change. It fails if another cluster takes the place of the current one, also in a service
+    /// whose other clients follow.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn on_current_cluster(&self) -> Admin {
+        Admin {
+            router: self.router.on_current_cluster(),
             ..self.clone()
         }
     }

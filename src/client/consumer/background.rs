@@ -37,6 +37,12 @@ const COMPARISON_TIMEOUT: Duration = Duration::from_secs(2);
 pub(super) enum Message {
     /// A fetch result, with the id of its [`super::fetch::Reading`]. The consumer may have replaced that reading since.
     Read(u64, Result<Fetched, ApiError>),
+    /// The reading has given up these partitions, because no fetch has succeeded within [`Shared::stall_limit`].
+    Stalled {
+        reading_id: u64,
+        partitions: Vec<TopicPartition>,
+        why: String,
+    },
     Changed(Change),
     /// The topics that match the pattern cannot be listed. The refresh loop has ended.
     Failed(ApiError),
@@ -49,6 +55,8 @@ pub(super) type Subscriber = Box<dyn Fn(&[Arc<str>]) -> Result<(), ApiError> + S
 pub(crate) struct Shared {
     pub(super) settings: Settings,
     pub(super) statistics: Mutex<FetchStatistics>,
+    /// How long the fetches of a partition may fail. `None` retries them for ever.
+    pub(super) stall_limit: Mutex<Option<Duration>>,
     pub(super) runtime: Handle,
     pub(super) subscriber: OnceLock<Subscriber>,
     pattern: Option<Pattern>,
@@ -81,6 +89,7 @@ impl Background {
         let shared = Arc::new(Shared {
             settings,
             statistics: Mutex::default(),
+            stall_limit: Mutex::default(),
             runtime: thread.handle.clone(),
             subscriber: OnceLock::new(),
             pattern,

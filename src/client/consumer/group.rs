@@ -10,6 +10,7 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
+use std::time::Duration;
 
 use kt_formats::TopicPartition;
 
@@ -241,8 +242,8 @@ impl Consumer {
         }
     }
 
-    /// Commits the positions if [`Consumer::commits`], and leaves the group. Blocks while the coordinator is
-    /// unreachable.
+    /// Commits the positions if [`Consumer::commits`], and leaves the group. Blocks for up to 30 seconds while the
+    /// coordinator is unreachable.
     ///
     /// # Errors
     /// The commit failed. The member has left regardless.
@@ -258,7 +259,15 @@ impl Consumer {
         self.leave(Member::close_at_exit)
     }
 
-    fn leave(mut self, close: fn(Member) -> Result<(), ApiError>) -> Result<(), ApiError> {
+    /// Like [`Consumer::close_at_exit`], for a caller that has waited for the cluster already.
+    ///
+    /// # Errors
+    /// The commit failed, or took longer than `limit`.
+    pub fn close_at_exit_within(self, limit: Duration) -> Result<(), ApiError> {
+        self.leave(|member| member.close_at_exit_within(limit))
+    }
+
+    fn leave(mut self, close: impl FnOnce(Member) -> Result<(), ApiError>) -> Result<(), ApiError> {
         self.fetches = None;
         self.refresh_task = None;
 

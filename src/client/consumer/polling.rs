@@ -34,6 +34,7 @@ use super::settings::{Scope, Settings};
 use crate::admin::{Admin, Items, OffsetSpec};
 use crate::error::ApiError;
 use crate::net::thread::Task;
+use crate::wording;
 
 /// How long the consumer of a range waits for records before it checks whether they still exist.
 const IDLE_TIME: Duration = Duration::from_secs(1);
@@ -123,7 +124,7 @@ impl Consumer {
     /// Reads partitions up to a fixed offset, so each assignment must have an end.
     ///
     /// Offsets that can no longer be read are reported as a [`Gap`]. That includes the remaining offsets of a leader
-    /// that does not respond within `leader_timeout`.
+    /// that does not respond within `leader_timeout`, or fails all fetches for that long.
     ///
     /// # Errors
     /// No thread can be started.
@@ -148,8 +149,15 @@ impl Consumer {
             state: EndCheckState::NotStarted,
             idle_timer,
         });
+        consumer.give_up_stalls_after(leader_timeout);
         consumer.start_reading(assignments);
         Ok(consumer)
+    }
+
+    /// Limits how long the fetches of a partition may fail. The rest of a range is then a [`Gap`], and any other consumer
+    /// returns an error.
+    pub fn give_up_stalls_after(&self, limit: Duration) {
+        *self.background.shared.stall_limit.lock() = Some(limit);
     }
 
     pub(super) fn new(background: Background, coverage: Coverage) -> Self {
@@ -259,6 +267,21 @@ impl Consumer {
                 self.fetches = None;
                 return Err(e);
             }
+            Message::Stalled { reading_id, .. } if self.is_outdated(reading_id) => {}
+            Message::Stalled { partitions, why, .. } if self.ledger.coverage == Coverage::Range => {
+                for partition in &partitions {
+                    self.ledger.skip_rest(partition, Cause::Unavailable(why.clone()));
+                }
+            }
+            Message::Stalled {
+                mut partitions, why, ..
+            } => {
+                self.fetches = None;
+                partitions.sort();
+
+                let listed = wording::list("partition", &partitions);
+                return Err(ApiError::timeout(format!("gave up waiting for {listed}: {why}")));
+            }
             Message::Changed(change) => {
                 let positions_changed = self.ledger.apply(&change);
                 if positions_changed {
@@ -347,6 +370,22 @@ impl Consumer {
             Ok(refreshed) => refreshed.map(drop),
             Err(e) => Err(ApiError::kafka(format!("The fetch thread has stopped: {e}"))),
         }
+    }
+
+    /// Asks the leaders for the end offset of each partition that the consumer reads, and waits up to `limit` for them.
+    #[boxed]
+    pub async fn end_offsets(&self, limit: Duration) -> Items<TopicPartition, i64> {
+        let partitions = self.ledger.positions.keys().cloned().collect();
+        let mut task = spawn_end_lookup(&self.background, partitions, limit);
+
+        (&mut task.0).await.unwrap_or_default()
+    }
+
+    /// Whether the consumer still has to return offsets before `end`. That includes a start that is not looked up yet.
+    pub fn is_behind(&self, partition: &TopicPartition, end: i64) -> bool {
+        let position = self.ledger.positions.get(partition);
+
+        position.is_some_and(|position| position.next.offset().is_none_or(|next| next < end))
     }
 
     /// Stops fetching, and drops the records that were fetched ahead. The next poll resumes at the same positions.

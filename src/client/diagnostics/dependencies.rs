@@ -255,3 +255,10 @@ async fn min_insync_replicas(admin: &Admin, topic: &str) -> usize {
     let entry = entries.find(|entry| entry.name == "min.insync.replicas");
     entry.and_then(|entry| entry.value?.parse().ok()).unwrap_or(1)
 }
+
+/// Returns the error that the observer's clients get if no bootstrap server leads to their cluster any more.
+pub async fn find_other_cluster(observer: &Observer, servers: &Servers) -> Option<crate::ApiError> {
+    let admin = Admin::of_servers(servers, observer).ok()?.with_timeout(CALL_TIMEOUT);
+
+    admin.cluster().await.err().filter(crate::ApiError::is_other_cluster)
+}

@@ -20,6 +20,8 @@ pub enum Notice {
     NoToken { cause: String },
     /// A variable of a config provider, such as `${env:PASSWORD}`, stays as it is.
     Unresolved { key: String, variable: String },
+    /// A service that watches an address has found another cluster there.
+    OtherCluster { change: String },
 }
 
 impl fmt::Display for Notice {
@@ -28,6 +30,7 @@ impl fmt::Display for Notice {
             Self::Refused { address, cause } => {
                 write!(f, "Connection to {address} failed authentication due to: {cause}")
             }
+            Self::OtherCluster { change } => write!(f, "{change}; watching the new one"),
             Self::NoToken { cause } => write!(f, "{cause}; still trying"),
             Self::Unresolved { key, variable } => write!(
                 f,

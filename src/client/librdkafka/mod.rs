@@ -72,6 +72,7 @@ use super::error::ApiError;
 use super::offset_reset::OffsetReset;
 use super::props::Properties;
 use crate::diagnostics::dependencies::Need;
+use crate::net::cluster_id::{self, OnOtherCluster};
 use crate::net::conn::{ConnSecurity, ConnSettings};
 use crate::net::probe::Servers;
 use crate::net::reach::Observer;
@@ -99,8 +100,8 @@ pub struct DataConfig {
     servers: String,
     /// The same servers and their connection settings, as they are reported to the [`Observer`].
     servers_for_observer: Servers,
-    /// The settings of the thread that adds TLS, SASL and routes to librdkafka's connections. `None` for direct
-    /// connections with PLAINTEXT.
+    /// The settings of the thread that adds TLS, SASL and routes to librdkafka's connections. It also checks their
+    /// cluster id. `None` if none of that is needed.
     tunnel: Option<TunnelSettings>,
 }
 
@@ -467,30 +468,28 @@ fn common_config(props: &Properties, client: Client, default_id: &str) -> Result
     };
 
     let route = Route::of(props)?;
-    let tunnel = if security.is_plaintext() && route.is_direct() {
-        map.set("bootstrap.servers", &servers);
-        None
-    } else {
-        // `bootstrap.servers` stays unset, so that librdkafka cannot connect before the tunnel is attached. Its first
-        // request on each connection has to wait for the tunnel's TLS and SASL handshakes.
-        let setup_timeout = waits.connection_setup_timeout;
-        map.set_ms("api.version.request.timeout.ms", setup_timeout, 10_000..=300_000);
-        // librdkafka cuts that wait to `socket.timeout.ms`.
-        let request_ms = map.number("request.timeout.ms", 30_000).unsigned_abs();
-        map.set_ms(
-            "socket.timeout.ms",
-            setup_timeout.max(Duration::from_millis(request_ms)),
-            10..=300_000,
-        );
-        // The tunnel sets TCP_NODELAY. Its local end has no such option.
-        map.set("socket.nagle.disable", false);
+    let needs_relay = !security.is_plaintext() || !route.is_direct();
+    let checks_cluster =
+        props.observer().other_cluster_policy() == OnOtherCluster::Fail && cluster_id::is_checked(props);
 
+    let setup_timeout = waits.connection_setup_timeout;
+    if needs_relay {
+        allow_for_relay(&mut map, setup_timeout);
+    }
+
+    let tunnel = if needs_relay || checks_cluster {
+        // `bootstrap.servers` stays unset, so that librdkafka cannot connect before the tunnel is attached.
         Some(TunnelSettings {
             has_unacknowledged_records: props.get("acks") == Some("0"),
             servers: servers_for_observer.clone(),
             route,
             setup_timeout,
+            needs_relay,
+            checks_cluster,
         })
+    } else {
+        map.set("bootstrap.servers", &servers);
+        None
     };
 
     let unknown_keys = config_def::unknown_keys(props);
@@ -502,6 +501,22 @@ fn common_config(props: &Properties, client: Client, default_id: &str) -> Result
         servers_for_observer,
         tunnel,
     })
+}
+
+/// librdkafka's first request on each connection has to wait for the tunnel's TLS and SASL handshakes.
+fn allow_for_relay(map: &mut Mapper<'_>, setup_timeout: Duration) {
+    map.set_ms("api.version.request.timeout.ms", setup_timeout, 10_000..=300_000);
+
+    // librdkafka cuts that wait to `socket.timeout.ms`.
+    let request_ms = map.number("request.timeout.ms", 30_000).unsigned_abs();
+    map.set_ms(
+        "socket.timeout.ms",
+        setup_timeout.max(Duration::from_millis(request_ms)),
+        10..=300_000,
+    );
+
+    // The tunnel sets TCP_NODELAY. Its local end has no such option.
+    map.set("socket.nagle.disable", false);
 }
 
 /// Maps the back-offs, timeouts and socket options.

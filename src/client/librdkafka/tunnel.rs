@@ -1,5 +1,5 @@
 //! Gives librdkafka TLS, SASL and routes (`--via`, `--map`). It is built without them, so that kt has only one
-//! implementation of security. Direct plaintext connections do not use a tunnel.
+//! implementation of security. It also keeps librdkafka from connecting to another cluster.
 //!
 //! librdkafka's connect callback replaces each new socket with one end of a socket pair. The tunnel's thread opens the
 //! real connection, and relays the bytes between it and the other end, as `kt proxy` does.
@@ -8,16 +8,21 @@
 //! librdkafka <-- plaintext, socket pair --> tunnel thread <-- TLS and SASL, TCP --> broker
 //! ```
 //!
+//! A direct plaintext connection needs only the check of its cluster id. The callback waits for that, and *hands over* the
+//! connection to librdkafka, so that its bytes are not copied. If the broker is too slow for that, it is relayed.
+//!
 //! When the client closes, the tunnel *drains*: it waits until its connections have passed on their last bytes.
 
 use std::ffi::{CStr, c_char, c_int, c_void};
 use std::io;
-use std::net::{SocketAddr, SocketAddrV6};
+use std::net::{SocketAddr, SocketAddrV6, TcpStream};
 use std::slice;
 use std::sync::Arc;
+use std::sync::mpsc::SyncSender;
 use std::thread::JoinHandle;
 use std::time::Duration;
 
+use kt_formats::wire::login::SendRequest;
 use parking_lot::Mutex;
 use rdkafka::client::{Client, ClientContext};
 use tokio::sync::mpsc;
@@ -28,6 +33,7 @@ use crate::config::{Address, parse_address};
 use crate::diagnostics::dependencies;
 use crate::error::ApiError;
 use crate::net::conn::{ConnSettings, Handshake, connect_socket, connect_tcp, unreachable};
+use crate::net::metadata::TopicScope;
 use crate::net::probe::Servers;
 use crate::net::reach::Observer;
 use crate::net::relay::{self, Renewal};
@@ -38,6 +44,11 @@ const DRAIN_TIMEOUT: Duration = Duration::from_secs(1);
 /// The timeout if those bytes may be records sent with `acks=0`. It is the default of `delivery.timeout.ms`.
 const RECORDS_DRAIN_TIMEOUT: Duration = Duration::from_secs(120);
 
+/// How long the connect callback waits for a nearby broker. It blocks a thread that the closing client has to join.
+const HAND_OVER_TIMEOUT: Duration = Duration::from_millis(500);
+/// Every broker that has record batches knows this version of Metadata, so no ApiVersions request has to come first.
+const METADATA_VERSION: i16 = 4;
+
 /// Settings for the connections of a [`Tunnel`].
 #[derive(Clone, Debug)]
 pub(super) struct TunnelSettings {
@@ -47,6 +58,10 @@ pub(super) struct TunnelSettings {
     pub setup_timeout: Duration,
     /// With `acks=0`, a producer considers records delivered as soon as they have entered the tunnel.
     pub has_unacknowledged_records: bool,
+    /// Whether connections have TLS, SASL or a route.
+    pub needs_relay: bool,
+    /// Whether a connection is refused if it leads to another cluster than the command's first one.
+    pub checks_cluster: bool,
 }
 
 /// The thread that relays a client's connections. Dropping it waits until the last bytes are sent.
@@ -54,6 +69,7 @@ pub(super) struct TunnelSettings {
 pub(super) struct Tunnel {
     requests: Option<mpsc::UnboundedSender<ConnectRequest>>,
     thread: Option<JoinHandle<()>>,
+    may_hand_over: bool,
 }
 
 /// A connection that librdkafka wants to open. `local` is the tunnel's end of the socket pair.
@@ -62,10 +78,21 @@ struct ConnectRequest {
     /// The IP address to which librdkafka has resolved `address`, the broker's host name and port.
     resolved: SocketAddr,
     address: Address,
+    /// Takes the checked connection for as long as the connect callback waits for it.
+    hand_over: Option<SyncSender<TcpStream>>,
+}
+
+/// A connection that librdkafka may use.
+struct Opened {
+    handshake: Handshake,
+    renewal: Option<Renewal>,
+    /// A second handle of the socket, if it can be handed over.
+    socket: Option<TcpStream>,
 }
 
 impl Tunnel {
     pub fn start(settings: TunnelSettings, callback_errors: Arc<Mutex<CallbackErrors>>) -> io::Result<Self> {
+        let may_hand_over = local::CAN_ADOPT && !settings.needs_relay;
         let (requests, incoming) = mpsc::unbounded_channel();
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
         let thread = std::thread::Builder::new().name("tunnel".into()).spawn(move || {
@@ -76,21 +103,28 @@ impl Tunnel {
         Ok(Self {
             requests: Some(requests),
             thread: Some(thread),
+            may_hand_over,
         })
     }
 
     /// Replaces `fd`, a socket that is not connected yet, with a tunnel to the broker at `address`.
-    fn open(&self, fd: c_int, resolved: SocketAddr, address: Address) -> io::Result<()> {
+    fn open(&self, fd: c_int, resolved: SocketAddr, address: Address, observer: &Observer) -> io::Result<()> {
+        // The channel has no buffer, so a connection is either taken here, or stays with the tunnel.
+        let (hand_over, handed_over) = std::sync::mpsc::sync_channel(0);
         let request = ConnectRequest {
             local: local::replace(fd, resolved)?,
             resolved,
             address,
+            hand_over: Some(hand_over).filter(|_| self.may_hand_over),
         };
 
-        let Some(requests) = &self.requests else {
-            return Err(io::ErrorKind::NotConnected.into());
-        };
-        requests.send(request).map_err(|_| io::ErrorKind::NotConnected.into())
+        let requests = self.requests.as_ref().ok_or(io::ErrorKind::NotConnected)?;
+        requests.send(request).map_err(|_| io::ErrorKind::NotConnected)?;
+
+        match handed_over.recv_timeout(HAND_OVER_TIMEOUT + observer.time_to_connect()) {
+            Ok(socket) => local::adopt(fd, &socket),
+            Err(_) => Ok(()),
+        }
     }
 }
 
@@ -147,21 +181,33 @@ async fn connect_and_relay(
         return;
     }
 
-    let opening = connect_to_broker(request.resolved, &request.address, &settings);
+    let opening = connect_to_broker(request.resolved, &request.address, &settings, &observer);
     let opened = match tokio::time::timeout(settings.setup_timeout, opening).await {
         Ok(opened) => opened,
         Err(_) => Err(unreachable(&request.address, "timed out")),
     };
 
     match opened {
-        Ok((handshake, renewal)) => {
+        Ok(Opened {
+            handshake,
+            renewal,
+            socket,
+        }) => {
             callback_errors.lock().has_connected = true;
+
+            if let Some((hand_over, socket)) = request.hand_over.zip(socket)
+                && hand_over.send(socket).is_ok()
+            {
+                return;
+            }
 
             let must_drain = settings.has_unacknowledged_records;
             if let Err(e) = relay::run(Box::new(local), handshake, renewal, must_drain).await {
                 callback_errors.lock().drain_error = Some(e);
             }
         }
+        // Only this broker's address may have been reused. The observer's listener finds out if the cluster is gone.
+        Err(e) if e.is_other_cluster() => {}
         Err(e) => {
             observer.connection_failed(&request.address, &settings.route, &e);
 
@@ -189,22 +235,44 @@ async fn fail_if_needed(settings: Arc<TunnelSettings>, callback_errors: Arc<Mute
     }
 }
 
-/// Opens an encrypted and authenticated connection. The [`Renewal`] says when its SASL session must be renewed.
+/// Opens an encrypted and authenticated connection, and checks its cluster.
 async fn connect_to_broker(
     resolved: SocketAddr,
     address: &Address,
     settings: &TunnelSettings,
-) -> Result<(Handshake, Option<Renewal>), ApiError> {
+    observer: &Observer,
+) -> Result<Opened, ApiError> {
     let tcp = if settings.route.is_direct() {
         connect_socket(resolved, address).await?
     } else {
         connect_tcp(&settings.route, address, settings.setup_timeout).await?
     };
 
+    let socket = if settings.needs_relay {
+        None
+    } else {
+        local::duplicate(&tcp).ok()
+    };
+
     let ConnSettings {
         security, client_id, ..
     } = &settings.servers.settings;
-    relay::secure(tcp, address, security, client_id).await
+    let (mut handshake, renewal) = relay::secure(tcp, address, security, client_id).await?;
+
+    if settings.checks_cluster {
+        let request = TopicScope::NamedOrNew(&[]).request(METADATA_VERSION);
+        let response = handshake.send_request(&request, METADATA_VERSION).await?;
+
+        if let Some(id) = &response.cluster_id {
+            observer.admit_cluster(&settings.servers.addresses, address, id)?;
+        }
+    }
+
+    Ok(Opened {
+        handshake,
+        renewal,
+        socket,
+    })
 }
 
 /// A client context whose connections can be tunnelled.
@@ -294,7 +362,7 @@ unsafe extern "C" fn on_connect<C: Tunnelled>(
         return libc::EINVAL;
     };
 
-    match tunnel.open(fd, resolved, address) {
+    match tunnel.open(fd, resolved, address, &context.data().observer()) {
         Ok(()) => 0,
         Err(e) => e.raw_os_error().unwrap_or(libc::EIO),
     }

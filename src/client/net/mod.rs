@@ -10,6 +10,7 @@
 //! | [`router`] | Picks the node for a call, sends the request, and retries until the deadline. |
 //! | [`backoff`] | Computes the pause before every retry. |
 //! | `node_check` | Verifies that a connection has reached the expected cluster and broker. |
+//! | `cluster_id` | Keeps a command on the cluster that it has reached first. |
 //! | [`reach`] | Reports to the command whether the cluster has responded yet. |
 //! | [`probe`] | Finds out why a cluster does not respond. |
 //! | [`route`] | Opens TCP connections through the tunnels of `--via` and to the addresses of `--map`. |
@@ -28,6 +29,7 @@
 pub mod backoff;
 pub(crate) mod cache;
 pub(crate) mod cluster;
+pub(crate) mod cluster_id;
 pub mod conn;
 #[cfg(test)]
 mod conn_tests;

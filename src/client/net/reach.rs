@@ -22,6 +22,9 @@ use crate::diagnostics::notices;
 use crate::diagnostics::pending_calls::Waits;
 use crate::error::ApiError;
 use crate::net::cluster::Clusters;
+use crate::net::cluster_id::ClusterIds;
+#[doc(hidden)]
+pub use crate::net::cluster_id::OnOtherCluster;
 use crate::net::metadata::Prefetch;
 use crate::net::probe::{FailedProbe, Refusal, Servers};
 use crate::net::route::Route;
@@ -29,6 +32,9 @@ use crate::too_old::MissingFeatures;
 
 /// With TLS and SCRAM, the first response on a new connection takes up to this many round trips.
 pub(crate) const ROUND_TRIPS_TO_CONNECT: u32 = 10;
+
+/// `--wait 0` asks for a single attempt to connect, and not for requests that fail at once.
+const MIN_WAIT_LIMIT: Duration = Duration::from_secs(2);
 
 /// An event that a client sends to the listener.
 #[derive(Debug)]
@@ -63,6 +69,12 @@ pub(crate) struct ObserverState {
     round_trip: Mutex<Duration>,
     /// The connection pools and metadata caches that the clients share.
     pub clusters: Mutex<Clusters>,
+    /// Observers of one command and one cluster share this.
+    cluster_ids: Mutex<Arc<ClusterIds>>,
+    /// Whether a connection has reached another cluster since the listener last asked.
+    has_met_other_cluster: AtomicBool,
+    /// See [`Observer::limit_waits`].
+    wait_limit: Mutex<Option<Duration>>,
     /// The topics that the first Metadata request should also fetch.
     pub prefetch: Mutex<Option<Prefetch>>,
     /// The first server that rejected the credentials before any node had responded.
@@ -94,6 +106,55 @@ impl Observer {
     pub fn reached(&self) {
         self.0.is_reached.store(true, Ordering::Release);
         self.report(|| Report::Reached);
+    }
+
+    #[doc(hidden)]
+    pub fn on_other_cluster(&self, policy: OnOtherCluster) {
+        *self.cluster_ids().policy.lock() = policy;
+    }
+
+    /// Binds the clients of this observer to the cluster that those of `other` have reached, or will reach.
+    #[doc(hidden)]
+    pub fn share_cluster_of(&self, other: &Self) {
+        let shared = other.cluster_ids();
+
+        *self.0.cluster_ids.lock() = shared;
+    }
+
+    fn cluster_ids(&self) -> Arc<ClusterIds> {
+        self.0.cluster_ids.lock().clone()
+    }
+
+    pub(crate) fn other_cluster_policy(&self) -> OnOtherCluster {
+        *self.cluster_ids().policy.lock()
+    }
+
+    /// Fails if a client of these `bootstrap` servers must not use the cluster that it has found at `address`.
+    pub(crate) fn admit_cluster(&self, bootstrap: &[Address], address: &Address, id: &str) -> Result<(), ApiError> {
+        let admitted = self.cluster_ids().admit(bootstrap, address, id);
+
+        admitted.inspect_err(|_| self.0.has_met_other_cluster.store(true, Ordering::Release))
+    }
+
+    /// Whether a connection has been refused since the last call, because it led to another cluster.
+    #[doc(hidden)]
+    pub fn take_other_cluster_sign(&self) -> bool {
+        self.0.has_met_other_cluster.swap(false, Ordering::AcqRel)
+    }
+
+    /// Sets how long the clients that are created from now on wait for a cluster that has stopped responding. It takes
+    /// the place of `default.api.timeout.ms`.
+    #[doc(hidden)]
+    pub fn limit_waits(&self, limit: Option<Duration>) {
+        *self.0.wait_limit.lock() = limit;
+    }
+
+    /// The limit of [`Self::limit_waits`]. It is never so short that a healthy cluster would miss it.
+    #[doc(hidden)]
+    pub fn wait_limit(&self) -> Option<Duration> {
+        let limit = (*self.0.wait_limit.lock())?;
+
+        Some(limit.max(MIN_WAIT_LIMIT + self.time_to_connect()))
     }
 
     /// Makes the client's first metadata request also fetch what `prefetch` names.

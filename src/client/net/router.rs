@@ -31,6 +31,7 @@ use self::nodes::{Connected, Nodes};
 use super::backoff::Backoff;
 use super::cache::MetadataCache;
 use super::cluster::Cluster;
+use super::cluster_id::{OnOtherCluster, other_cluster};
 use crate::changes::{Changes, is_change};
 use crate::diagnostics::pending_calls::Wait;
 use crate::net::route::Route;
@@ -113,6 +114,8 @@ pub struct Router {
     tries_once: bool,
     /// If set, calls for [`Target::Any`] go to this node.
     only_node: Option<i32>,
+    /// If set, calls fail while the metadata is that of another cluster.
+    only_cluster: Option<Arc<str>>,
     /// If present, every call fails without being sent, and sets the flag to show that a call was attempted.
     offline: Option<Arc<AtomicBool>>,
 }
@@ -169,6 +172,7 @@ impl Router {
             is_read_only: false,
             tries_once: false,
             only_node: None,
+            only_cluster: None,
             offline: None,
         }
     }
@@ -302,6 +306,16 @@ impl Router {
         }
     }
 
+    /// Returns a router that stays on the current cluster, if the other clients would follow their address to another.
+    pub(crate) fn on_current_cluster(&self) -> Self {
+        let follows = self.observer().other_cluster_policy() == OnOtherCluster::Follow;
+
+        Self {
+            only_cluster: self.cache().cluster_id().filter(|_| follows).map(Arc::from),
+            ..self.clone()
+        }
+    }
+
     /// Returns a router whose requests never queue behind the requests of `self`.
     pub(crate) fn with_separate_connections(&self) -> Self {
         Self {
@@ -326,9 +340,14 @@ impl Router {
     pub async fn view(&self, spec: &CallSpec) -> Result<Arc<View>, ApiError> {
         self.check_online()?;
 
-        match self.cache().view() {
-            Some(view) => Ok(view),
-            None => self.fetch_view(spec, None).await,
+        let view = match self.cache().view() {
+            Some(view) => view,
+            None => self.fetch_view(spec, None).await?,
+        };
+
+        match (&self.only_cluster, &view.cluster_id) {
+            (Some(first), Some(found)) if **first != **found => Err(other_cluster("the address", found, first)),
+            _ => Ok(view),
         }
     }
 

@@ -2,6 +2,16 @@
 //!
 //! kt has several kinds of producers, each with its own queue. So each supplies the two operations as closures.
 
+use std::time::{Duration, Instant};
+
+use crate::config::millis;
+use crate::props::Properties;
+
+/// The default of `delivery.timeout.ms`.
+const JAVA_DELIVERY_TIMEOUT: Duration = Duration::from_secs(120);
+/// A producer notices only periodically that records have expired. It knows better than a timer why they have.
+const FAILURE_REPORT_TIME: Duration = Duration::from_secs(5);
+
 /// A handle to a producer's queue. It does not keep the producer alive.
 pub struct Backlog {
     records: Box<dyn Fn() -> usize + Send + Sync>,
@@ -33,5 +43,44 @@ impl Backlog {
     /// Fails all these records, which ends the calls that wait for them. Those in flight may still be written.
     pub fn discard(&self) {
         (self.discard)();
+    }
+}
+
+/// Notices that records wait while the cluster acknowledges none. A cluster that makes any progress is only slow.
+#[doc(hidden)]
+#[derive(Debug)]
+pub struct StallTimer {
+    acknowledged: u64,
+    last_progress: Instant,
+}
+
+impl StallTimer {
+    pub fn start() -> Self {
+        Self {
+            acknowledged: 0,
+            last_progress: Instant::now(),
+        }
+    }
+
+    /// Takes the current counts, and returns how long the producer has been stalled.
+    pub fn update(&mut self, acknowledged: u64, waiting_records: usize) -> Duration {
+        if acknowledged != self.acknowledged || waiting_records == 0 {
+            self.acknowledged = acknowledged;
+            self.last_progress = Instant::now();
+        }
+
+        self.last_progress.elapsed()
+    }
+}
+
+/// How long a producer with these properties may be stalled before its command gives up. Without a limit from the
+/// command, that is the time after which its oldest records have failed anyway.
+#[doc(hidden)]
+pub fn stall_limit(props: &Properties) -> Duration {
+    let timeout = millis(props, "delivery.timeout.ms", 0).max(JAVA_DELIVERY_TIMEOUT);
+
+    match props.observer().wait_limit() {
+        Some(limit) => limit + millis(props, "linger.ms", 0),
+        None => timeout + FAILURE_REPORT_TIME,
     }
 }

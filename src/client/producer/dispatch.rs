@@ -29,7 +29,7 @@ use super::request::{self, Delivery};
 use super::responses::{Produced, Response, SentBatch};
 use super::settings::Pacing;
 use super::{Error, Numbered, Producer, Sequence, transaction};
-use crate::error::ApiError;
+use crate::net::cluster_id::other_cluster;
 use crate::net::metadata::is_other_topic;
 
 /// Limits the batches in one request, so that the broker does not take long to respond.
@@ -135,17 +135,10 @@ impl Producer {
     /// Decides what a partition does next. If that is to send a batch, the batch has been split to a size that fits.
     fn next_step(&mut self, partition: &TopicPartition) -> Result<Step, Error> {
         let max_in_flight = self.settings.max_in_flight;
-        let cluster_changes = self.cluster_changes;
         let queue = self.queue(partition);
         let Some(index) = queue.next_to_send(max_in_flight) else {
             return Ok(Step::Wait);
         };
-
-        // `cluster_changes` counts how often the bootstrap servers have led to another cluster. A queue with an older
-        // count is reset in `prepare`, which requires that none of its batches is in flight.
-        if queue.has_in_flight() && queue.cluster_changes != cluster_changes {
-            return Ok(Step::Wait);
-        }
 
         // While batches are in flight, the next batch follows them to the same leader, without a look at the metadata.
         // Their responses will show whether the leader has changed.
@@ -185,7 +178,6 @@ impl Producer {
     /// and gives it a sequence if it has none. Returns the leader, or the first thing that is still missing.
     fn prepare(&mut self, partition: &TopicPartition) -> Result<Readiness, Error> {
         self.check_cluster(&partition.topic)?;
-        self.reset_after_cluster_change(partition);
 
         let Some(topic) = self.destinations.cached(&partition.topic) else {
             return Ok(Readiness::Needs(Need::Metadata));
@@ -232,11 +224,8 @@ impl Producer {
         Ok(Readiness::Ready { leader: leader.broker })
     }
 
-    /// Checks that the bootstrap servers still lead to the same cluster. If not, switches to the new one or fails.
-    ///
-    /// Another cluster gives the same producer ids to other clients, and would discard this producer's batches as
-    /// duplicates. A producer that may write to a recreated topic (`follows_recreated`) continues there under a new id.
-    /// Any other producer fails, so that its records do not end up in two clusters.
+    /// Fails if the bootstrap servers lead to another cluster. That cluster gives the same producer ids to other
+    /// clients, and would discard this producer's batches as duplicates.
     fn check_cluster(&mut self, topic: &Arc<str>) -> Result<(), Error> {
         let Some(current) = self.admin.router.cache().cluster_id() else {
             return Ok(());
@@ -246,35 +235,10 @@ impl Producer {
             return Ok(());
         }
 
-        let text = format!("the bootstrap servers now lead to another cluster ({current}, not {original})");
-        let may_switch_cluster = self.settings.follows_recreated && self.settings.may_renew_producer_id();
-        if !may_switch_cluster {
-            let cause = ApiError::with_text(ErrorCode::INCONSISTENT_CLUSTER_ID, text);
-            return Err(Error::Lookup {
-                topic: topic.clone(),
-                cause,
-            });
-        }
-
-        tracing::warn!("{text}");
-        self.cluster_id = Some(current);
-        self.id = None;
-        self.cluster_changes += 1;
-        Ok(())
-    }
-
-    /// Drops the sequence numbers that a partition had in the previous cluster. None of its batches may be in flight.
-    fn reset_after_cluster_change(&mut self, partition: &TopicPartition) {
-        let cluster_changes = self.cluster_changes;
-        let queue = self.queue(partition);
-
-        if queue.cluster_changes != cluster_changes {
-            queue.cluster_changes = cluster_changes;
-            queue.requeue_skipped();
-            queue.clear_doubt(&ProofOfAbsence::of_replaced_partition());
-            queue.sequence = None;
-            queue.last_accepted_at = None;
-        }
+        Err(Error::Lookup {
+            topic: topic.clone(),
+            cause: other_cluster("the address", &current, original),
+        })
     }
 
     pub(super) fn flow_control(&mut self, leader: i32) -> &mut FlowControl {

@@ -41,7 +41,7 @@ pub(crate) fn is_too_old_for_producer_state(timestamp_ms: i64) -> bool {
 pub(crate) struct ProofOfAbsence(());
 
 impl ProofOfAbsence {
-    /// The batches were sent to another cluster, or to a partition that no longer exists.
+    /// The batches were sent to a partition that no longer exists.
     pub fn of_replaced_partition() -> Self {
         Self(())
     }

@@ -31,7 +31,7 @@
 
 #[doc(hidden)]
 pub mod arrivals;
-pub(crate) mod backlog;
+pub mod backlog;
 mod batch;
 pub(crate) mod batch_limit;
 pub mod burst;
@@ -203,8 +203,6 @@ pub struct Producer {
     id: Option<ProducerId>,
     /// The cluster that has issued the producer ids.
     cluster_id: Option<String>,
-    /// How many times the cluster id behind the bootstrap servers has changed.
-    cluster_changes: u32,
     queues: HashMap<TopicPartition, Queue>,
     /// The partitions that may be able to send.
     ready: IndexSet<TopicPartition>,
@@ -240,7 +238,6 @@ impl Producer {
             Ok(Self {
                 destinations: options.destinations.unwrap_or_else(|| Destinations::new(&admin)),
                 cluster_id: admin.router.cache().cluster_id(),
-                cluster_changes: 0,
                 admin,
                 settings,
                 id,
@@ -274,7 +271,7 @@ impl Producer {
     fn queue(&mut self, partition: &TopicPartition) -> &mut Queue {
         let backoff = self.admin.backoff();
         let queue = self.queues.entry(partition.clone());
-        queue.or_insert_with(|| Queue::new(backoff, self.cluster_changes, self.settings.max_in_flight))
+        queue.or_insert_with(|| Queue::new(backoff, self.settings.max_in_flight))
     }
 
     /// Makes writes to a partition fail if its topic has another id than `topic_id`. By default, the producer expects

@@ -72,8 +72,6 @@ pub(super) struct Queue {
     /// Set if batches whose responses were lost (they are *in doubt*) must not be sent again yet. The producer first
     /// makes an *inquiry*: it asks the cluster whether they were written.
     pub inquiry: Option<InquiryReason>,
-    /// How many times the cluster id behind the bootstrap servers had changed when the sequence was chosen.
-    pub cluster_changes: u32,
     /// The id of the topic. It is nil until it is known, and before Kafka 2.8.
     pub topic_id: Uuid,
     /// Whether the topic has existed in some metadata. If it is missing later, it was deleted.
@@ -88,7 +86,7 @@ pub(super) struct Queue {
 }
 
 impl Queue {
-    pub fn new(backoff: Backoff, cluster_changes: u32, max_in_flight: usize) -> Self {
+    pub fn new(backoff: Backoff, max_in_flight: usize) -> Self {
         Self {
             window_size: max_in_flight.max(MAX_IN_FLIGHT),
             batches: VecDeque::new(),
@@ -100,7 +98,6 @@ impl Queue {
             last_accepted_at: None,
             resumed_unconfirmed_records: 0,
             inquiry: None,
-            cluster_changes,
             topic_id: Uuid::nil(),
             has_seen_topic: false,
             too_large_bytes: usize::MAX,

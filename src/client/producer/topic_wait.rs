@@ -7,9 +7,11 @@ use kt_formats::wire::messages::metadata_request::MetadataRequestTopic;
 use kt_formats::wire::messages::metadata_response::MetadataResponseTopic;
 use kt_formats::wire::messages::{MetadataRequest, MetadataResponse, TopicName};
 use kt_formats::wire::protocol::StrBytes;
+use tokio::time::{Instant, timeout_at};
 
 use crate::admin::Admin;
 use crate::config_def;
+use crate::diagnostics::pending_calls::Wait;
 use crate::error::ApiError;
 use crate::net::metadata::{FIRST_WITH_CREATION_FLAG, refusal};
 use crate::net::router::{Target, Verdict};
@@ -17,12 +19,16 @@ use crate::props::Properties;
 
 /// The first Metadata version with a topic's authorized operations (KIP-430).
 const FIRST_WITH_OPERATIONS: i16 = 8;
+/// How long a request that is in flight at the deadline may still take, so that the error can name its result.
+const LAST_ATTEMPT: Duration = Duration::from_millis(500);
 
 /// Returns `max.block.ms`: how long a send may wait for the topic's metadata. One minute by default.
 pub fn max_block(props: &Properties) -> Duration {
-    let props = config_def::effective(props).unwrap_or_default();
-    let given = props.get("max.block.ms").and_then(|ms| ms.parse().ok());
-    Duration::from_millis(given.unwrap_or(60_000))
+    let effective = config_def::effective(props).unwrap_or_default();
+    let given = effective.get("max.block.ms").and_then(|ms| ms.parse().ok());
+
+    let limit = given.map(Duration::from_millis).or(props.observer().wait_limit());
+    limit.unwrap_or(Duration::from_secs(60))
 }
 
 /// Like [`await_topic`], and also returns whether the topic was missing at first. Only then does it take longer.
@@ -36,8 +42,27 @@ pub(crate) async fn find_or_create(admin: &Admin, topic: &str) -> Result<(Metada
 
 /// Requests a topic's metadata until the topic exists or the client's timeout passes. Brokers may auto-create it.
 pub(crate) async fn await_topic(admin: &Admin, topic: &str) -> Result<MetadataResponseTopic, ApiError> {
-    let may_create = true;
-    request_topic(admin, topic, may_create).await
+    let deadline = Instant::now() + admin.timeout();
+    let mut backoff = admin.backoff();
+    let wait = Wait::begin(admin.observer());
+
+    // Kafka gives the same error while it creates a topic, and if it creates none.
+    loop {
+        let may_create = true;
+        let missing = match timeout_at(deadline + LAST_ATTEMPT, request_topic(admin, topic, may_create)).await {
+            Ok(Err(e)) if e.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => ApiError::new(e.code, None),
+            Ok(found) => return found,
+            Err(_) => return Err(not_present(admin, topic)),
+        };
+
+        wait.set(
+            || format!("topic '{topic}'"),
+            || "there is no such topic, and the brokers have not created it".to_owned(),
+        );
+        if timeout_at(deadline, backoff.wait()).await.is_err() {
+            return Err(not_present(admin, topic).caused_by(missing));
+        }
+    }
 }
 
 pub(crate) async fn request_topic(
@@ -55,9 +80,7 @@ pub(crate) async fn request_topic(
     };
 
     let response = admin
-        .request("metadata", Target::Any, build_request, |response: &MetadataResponse| {
-            verdict(response, may_create)
-        })
+        .request("metadata", Target::Any, build_request, verdict)
         .await
         .map_err(|e| reword_timeout(e, admin, topic))?;
     admin.update_cache(&response);
@@ -71,10 +94,10 @@ pub(crate) async fn request_topic(
     }
 }
 
-/// Repeats the request while the topic has a retriable error, as it does until it has been created.
-fn verdict(response: &MetadataResponse, may_create: bool) -> Verdict {
+/// Repeats the request while an existing topic has a retriable error.
+fn verdict(response: &MetadataResponse) -> Verdict {
     match response.topics.first().map(|found| ErrorCode::from(found.error_code)) {
-        Some(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION) if !may_create => Verdict::Done,
+        Some(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION) => Verdict::Done,
         Some(code) if code.is_retriable() => Verdict::Retry(ApiError::new(code, None)),
         _ => Verdict::Done,
     }
@@ -82,17 +105,10 @@ fn verdict(response: &MetadataResponse, may_create: bool) -> Verdict {
 
 /// Replaces the admin client's timeout with the one that Java's producer reports. Other errors stay as they are.
 fn reword_timeout(error: ApiError, admin: &Admin, topic: &str) -> ApiError {
-    if error.code != ErrorCode::REQUEST_TIMED_OUT {
-        return error;
-    }
-
-    let is_topic_unknown = error
-        .chain()
-        .any(|cause| cause.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
-    if is_topic_unknown {
-        not_present(admin, topic).caused_by(ApiError::new(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, None))
-    } else {
+    if error.code == ErrorCode::REQUEST_TIMED_OUT {
         not_present(admin, topic)
+    } else {
+        error
     }
 }
 

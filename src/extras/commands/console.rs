@@ -177,7 +177,7 @@ fn cluster(choice: &Choice, contexts: &Contexts, has_yes: bool) -> CliResult<Clu
     };
     Ok(Cluster {
         name: context.cloned().or_else(free_name).unwrap_or_default(),
-        connect: choice.clone().observing().connect_config().clone(),
+        connect: choice.clone().observing().following_address().connect_config().clone(),
         is_protected: !has_yes
             && context
                 .and_then(|name| contexts.contexts.get(name))

@@ -102,7 +102,7 @@ fn cluster(name: Option<&str>, choice: &Choice) -> CliResult<Cluster> {
     };
     Ok(Cluster {
         name: name.to_owned(),
-        connect: choice.clone().observing().connect_config().clone(),
+        connect: choice.clone().observing().following_address().connect_config().clone(),
         interval: kt_monitor::DEFAULT_INTERVAL,
         lag: lag::Options::default(),
     })

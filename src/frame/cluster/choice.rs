@@ -17,7 +17,7 @@ use crate::{CliError, CliResult, Dialect, Ui};
 use kt_client::net::route::Route;
 use kt_client::probe::Servers;
 use kt_client::props::Properties;
-use kt_client::reach::Observer;
+use kt_client::reach::{Observer, OnOtherCluster};
 use kt_client::{ApiError, Bootstrap, ConnectConfig, config_def, java_class, request_log};
 use kt_ops::journal::Origin;
 use kt_ops::plan::Gate;
@@ -227,6 +227,8 @@ pub struct Choice {
     overridden_context: Option<Box<OverriddenContext>>,
     /// Whether the command has its own rules for how long it waits.
     waits_by_itself: bool,
+    /// See [`Choice::limiting_all_waits`].
+    limits_all_waits: bool,
     after_giving_up: AfterGivingUp,
     /// Where its properties come from, for the journal.
     context: Option<String>,
@@ -408,6 +410,7 @@ impl Choice {
             unidentified_context,
             overridden_context,
             waits_by_itself: false,
+            limits_all_waits: false,
             after_giving_up: AfterGivingUp::Exit,
             context: context_name,
             config_file: given.config_file.map(str::to_owned),
@@ -436,6 +439,23 @@ impl Choice {
             waits_by_itself: true,
             ..self
         }
+    }
+
+    /// Makes `--wait` also limit the waits after the cluster's first response. A command that only has plans gets this
+    /// anyway. Others may be meant to outlast any outage.
+    #[must_use]
+    pub fn limiting_all_waits(self) -> Self {
+        Self {
+            limits_all_waits: true,
+            ..self
+        }
+    }
+
+    /// For a service that watches an address, and goes on if another cluster takes it.
+    #[must_use]
+    pub fn following_address(self) -> Self {
+        self.props().observer().on_other_cluster(OnOtherCluster::Follow);
+        self
     }
 
     /// For a command that obeys properties which Java's clients do not define.
@@ -476,6 +496,10 @@ impl Choice {
             let limit = connect_deadline::limit(&ui.common, self.props())?;
             let limit = (!self.waits_by_itself).then_some(limit);
             session.watch(&mut self.connect, limit, self.after_giving_up.clone());
+
+            let limits_all_waits = self.limits_all_waits || session.has_only_plans();
+            let given = connect_deadline::given(&ui.common)?.filter(|_| limits_all_waits && !self.waits_by_itself);
+            self.props().observer().limit_waits(given);
 
             shutdown::report_progress(|| "nothing was changed".to_owned());
             shutdown::catch_if_interruptible()?;

@@ -13,7 +13,7 @@ use tokio::sync::{Notify, oneshot};
 use crate::args::opts::{self, Parsed};
 use crate::args::time::parse_duration;
 use crate::process::ending::{self, End};
-use crate::process::runtime;
+use crate::process::{runtime, shutdown};
 use crate::ui::{labels, progress};
 use crate::{CliError, CliResult};
 
@@ -48,11 +48,32 @@ pub(crate) struct Watching {
 /// What follows when the cluster has not answered in time, and the user has been told why.
 #[derive(Clone, Debug, Default)]
 pub enum AfterGivingUp {
-    /// The command has no work to finish. It must not go on without the watch, and print errors of its own.
+    /// The command has no work to save. It must not go on without the watch, and print errors of its own.
     #[default]
     Exit,
     /// The command has something to save first, and then fails by itself.
     Notify(Arc<Notify>),
+}
+
+impl AfterGivingUp {
+    /// Ends a command that may have done a part of its work. It is called on another thread than the command's.
+    pub fn give_up(self, why: &str) {
+        // Several threads may have waited for the same cluster.
+        if shutdown::has_given_up() {
+            return;
+        }
+        tell_why(why);
+
+        match self {
+            Self::Exit => shutdown::give_up(),
+            Self::Notify(command) => command.notify_one(),
+        }
+    }
+}
+
+fn tell_why(why: &str) {
+    progress::hide();
+    labels::tell_error(why);
 }
 
 /// Starts the thread. The observer's clients then wait for their cluster up to `limit`.
@@ -67,16 +88,13 @@ pub(crate) fn start(observer: &Observer, limit: Duration, after: AfterGivingUp) 
                 _ = stopped => None,
             }
         });
-        if let Ok(Some(GaveUp(lines))) = end {
-            progress::hide();
-            if !lines.is_empty() {
-                labels::tell_error(&lines.join("\n"));
+        match (end, after) {
+            (Ok(Some(GaveUp { lines, has_worked })), AfterGivingUp::Exit) if !has_worked => {
+                tell_why(&lines.join("\n"));
+                ending::end(End::Code(1));
             }
-
-            match after {
-                AfterGivingUp::Exit => ending::end(End::Code(1)),
-                AfterGivingUp::Notify(command) => command.notify_one(),
-            }
+            (Ok(Some(GaveUp { lines, .. })), after) => after.give_up(&lines.join("\n")),
+            (Ok(None) | Err(_), _) => {}
         }
     };
     // If there can be no thread, the clients fail by their own timeouts.

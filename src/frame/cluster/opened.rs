@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use kt_client::admin::Admin;
+use kt_client::net::route;
 use kt_client::reach::Observer;
 use kt_client::{AdminError, ConnectConfig};
 use parking_lot::Mutex;
@@ -25,6 +26,12 @@ pub struct Pool {
 
 fn is_same(a: &ConnectConfig, b: &ConnectConfig) -> bool {
     a.bootstrap == b.bootstrap && a.props == b.props
+}
+
+fn has_same_servers(a: &ConnectConfig, b: &ConnectConfig) -> bool {
+    let has_same_route = route::KEYS.iter().all(|key| a.props.get(key) == b.props.get(key));
+
+    a.bootstrap == b.bootstrap && has_same_route
 }
 
 impl Pool {
@@ -54,9 +61,16 @@ impl Pool {
 impl Opened {
     /// Without a `limit`, the clients of the cluster wait by their own timeouts.
     pub fn add(&self, connect: &ConnectConfig, limit: Option<Duration>, after: AfterGivingUp) {
-        let watching = limit.and_then(|limit| connect_deadline::start(&connect.props.observer(), limit, after));
+        let observer = connect.props.observer();
+        let mut clusters = self.clusters.lock();
 
-        self.clusters.lock().push((connect.clone(), watching));
+        // The lines of a batch open one cluster with several client ids.
+        if let Some((earlier, _)) = clusters.iter().find(|(known, _)| has_same_servers(known, connect)) {
+            observer.share_cluster_of(&earlier.props.observer());
+        }
+
+        let watching = limit.and_then(|limit| connect_deadline::start(&observer, limit, after));
+        clusters.push((connect.clone(), watching));
     }
 
     /// The equal configuration that was added earlier. It has the observer that the cluster's clients report to.

@@ -296,6 +296,10 @@ pub(super) fn conclude(ui: &mut Ui, session: &Session, target: Option<Target>, e
     shutdown::end_if_dropped(ui);
 
     let mut end = report_gaps(ui, session, end);
+    // A service takes the request to end for a regular one.
+    if shutdown::has_given_up() {
+        end = end.and(Err(CliError::Exit(1)));
+    }
     for warning in session.changes().take_warnings() {
         end = end.and(ui.print_err(&format!("warning: {warning}")));
     }

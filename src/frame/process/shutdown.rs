@@ -6,6 +6,8 @@
 //! - A command with a [`ShutdownSignal`] finishes its work. If it makes no progress, its producers give up their
 //!   records, and a little later the process ends.
 //! - Any other command is dropped, and the process ends by the signal, so that a shell's loop ends with it.
+//!
+//! A command whose cluster is gone is ended in the same way, by [`give_up`], with exit code 1.
 
 use std::io::Write;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -16,7 +18,7 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
 use super::ending::{self, End};
-use super::system;
+use super::{runtime, system};
 use crate::ui::stdout;
 use crate::{CliError, CliResult, Ui};
 use kt_client::backlog::Backlog;
@@ -30,10 +32,26 @@ const DROP_LIMIT: Duration = Duration::from_millis(300);
 /// How often progress is looked at. Signals within the first interval count as one: `timeout` sends each twice.
 const INTERVAL: Duration = Duration::from_millis(100);
 
+/// Why a command is cut short.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Cause {
+    Signal(i32),
+    GaveUp,
+}
+
+impl Cause {
+    fn error(self) -> CliError {
+        match self {
+            Self::Signal(signal) => exit_code(signal),
+            Self::GaveUp => CliError::Exit(1),
+        }
+    }
+}
+
 #[derive(Default)]
 struct State {
-    /// The number of the first signal.
-    signal: watch::Sender<Option<i32>>,
+    /// The first cause.
+    signal: watch::Sender<Option<Cause>>,
     /// Whether the command runs in [`interruptible`].
     is_interruptible: AtomicBool,
     is_caught: AtomicBool,
@@ -55,7 +73,7 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 
 /// SIGINT, SIGTERM and SIGHUP, the signals that trigger Java's shutdown hooks.
 #[derive(Clone, Debug)]
-pub struct ShutdownSignal(watch::Receiver<Option<i32>>);
+pub struct ShutdownSignal(watch::Receiver<Option<Cause>>);
 
 impl ShutdownSignal {
     /// Starts listening for the signals. From now on, the command has to end by itself after one.
@@ -71,7 +89,7 @@ impl ShutdownSignal {
     /// Waits for a signal and returns the exit code for it. The future can be dropped while it waits.
     pub async fn requested(&mut self) -> CliError {
         let received = self.0.wait_for(Option::is_some).await.map(|signal| *signal);
-        exit_code(received.ok().flatten().unwrap_or(libc::SIGTERM))
+        received.ok().flatten().unwrap_or(Cause::Signal(libc::SIGTERM)).error()
     }
 
     pub fn is_requested(&self) -> bool {
@@ -104,12 +122,37 @@ pub fn watch_backlog(backlog: Backlog) {
     lock(&STATE.backlogs).push(backlog);
 }
 
-/// `interrupted`, and how much was done.
+/// `interrupted` or `gave up`, and how much was done.
 pub fn summary() -> String {
     match lock(&STATE.progress).as_ref() {
-        Some(progress) => format!("interrupted: {}", progress()),
-        None => "interrupted".to_owned(),
+        Some(progress) => format!("{}: {}", cause_in_words(), progress()),
+        None => cause_in_words().to_owned(),
     }
+}
+
+pub fn cause_in_words() -> &'static str {
+    if has_given_up() { "gave up" } else { "interrupted" }
+}
+
+/// Ends a command that cannot reach its cluster any more. The caller has told the user why, and is blocked from now on.
+pub fn give_up() -> ! {
+    let cause = request_end(Cause::GaveUp);
+
+    // Without a runtime, the process ends at once.
+    let _ = runtime::block_on(wait_until_stuck(Duration::ZERO));
+    end(cause)
+}
+
+pub fn has_given_up() -> bool {
+    *STATE.signal.borrow() == Some(Cause::GaveUp)
+}
+
+/// Returns the cause that counts, which is the first.
+fn request_end(mut cause: Cause) -> Cause {
+    IS_SIGNALLED.store(true, Ordering::Release);
+    STATE.signal.send_modify(|first| cause = *first.get_or_insert(cause));
+
+    cause
 }
 
 /// Runs a command. Once it has opened a cluster, a signal drops it, unless it listens for signals itself. A command that
@@ -129,7 +172,7 @@ pub async fn interruptible(command: impl Future<Output = CliResult>) -> CliResul
         end = command => end,
     };
     match (end, *STATE.signal.borrow()) {
-        (Ok(()) | Err(CliError::Reported { .. }), Some(signal)) => Err(exit_code(signal)),
+        (Ok(()) | Err(CliError::Reported { .. }), Some(cause)) => Err(cause.error()),
         (end, _) => end,
     }
 }
@@ -172,8 +215,7 @@ async fn supervise(mut interrupt: system::Interrupt, mut terminate: system::Term
         _ = terminate.recv() => libc::SIGTERM,
         () = hangup.recv() => system::Hangup::NUMBER,
     };
-    IS_SIGNALLED.store(true, Ordering::Release);
-    STATE.signal.send_replace(Some(signal));
+    let cause = request_end(Cause::Signal(signal));
 
     let prints_records = STATE.prints_records.load(Ordering::Acquire);
     if prints_records {
@@ -186,12 +228,13 @@ async fn supervise(mut interrupt: system::Interrupt, mut terminate: system::Term
     tokio::select! {
         () = second => {}
         () = second_terminate, if prints_records => {}
-        () = wait_until_stuck() => {}
+        () = wait_until_stuck(DELIVERY_LIMIT) => {}
     }
-    end(signal);
+    end(cause);
 }
 
-async fn wait_until_stuck() {
+/// Producers discard their records after `delivery_limit` without progress.
+async fn wait_until_stuck(delivery_limit: Duration) {
     let progress = || {
         (
             summary(),
@@ -217,7 +260,7 @@ async fn wait_until_stuck() {
             return;
         }
         // Again and again, because a producer that was blocked adds the record that it held.
-        has_given_up |= seen_at.elapsed() >= DELIVERY_LIMIT;
+        has_given_up |= seen_at.elapsed() >= delivery_limit;
         if has_given_up {
             lock(&STATE.backlogs).iter().for_each(Backlog::discard);
         }
@@ -225,7 +268,7 @@ async fn wait_until_stuck() {
 }
 
 /// Says how much was done, and ends the process.
-fn end(signal: i32) -> ! {
+fn end(cause: Cause) -> ! {
     let _only_one = lock(&STATE.ending);
     let (done, printed) = mpsc::channel();
     // On a thread, because nobody may be reading stderr. Failures cannot be reported anywhere.
@@ -234,5 +277,8 @@ fn end(signal: i32) -> ! {
         done.send(writeln!(crate::ui::terminal::stderr(), "{}", summary()).is_ok())
     });
     let _ = printed.recv_timeout(DROP_LIMIT);
-    ending::end(End::Signal(signal))
+    ending::end(match cause {
+        Cause::Signal(signal) => End::Signal(signal),
+        Cause::GaveUp => End::Code(1),
+    })
 }

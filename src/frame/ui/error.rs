@@ -240,7 +240,23 @@ pub fn plain(text: &str) -> String {
 
 /// What Java's `toString` leaves in Kafka's messages: how it begins, how it ends, and what takes its place. `{}` stands
 /// for the text between.
-const JAVA_OBJECTS: [(&str, &str, &str); 9] = [
+const JAVA_OBJECTS: [(&str, &str, &str); 13] = [
+    (
+        "Call(callName=",
+        ", deadlineMs=",
+        "the cluster has not completed {} in time, deadlineMs=",
+    ),
+    (", deadlineMs=", " attempt(s)", ""),
+    (
+        "Timed out waiting for a node assignment. Call: ",
+        "",
+        "timed out waiting for a broker that serves ",
+    ),
+    (
+        "Timed out waiting to send the call. Call: ",
+        "",
+        "timed out waiting for a broker to accept ",
+    ),
     ("Request Request(processor=", ") needs ", "The request needs "),
     (
         "Request Request(processor=",
@@ -311,6 +327,10 @@ mod tests {
                 "groupId 'g' failed",
             ),
             ("For input string: \"x\"", "'x' is not a number"),
+            (
+                "Call(callName=deleteTopics, deadlineMs=9, tries=1, nextAllowedTryMs=8) timed out at 9 after 1 attempt(s)",
+                "the cluster has not completed deleteTopics in time",
+            ),
         ] {
             assert_eq!(plain(java), text);
         }

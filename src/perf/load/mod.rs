@@ -10,8 +10,10 @@ use futures_util::StreamExt;
 use futures_util::future::join_all;
 use futures_util::stream::FuturesUnordered;
 use kt_client::ApiError;
+use kt_client::producer::backlog::{self, StallTimer};
 use kt_client::producer::burst::BurstProducer;
 use kt_client::producer::statistics::{Obstacles, Statistics};
+use kt_client::props::Properties;
 use tokio::sync::oneshot;
 
 pub(crate) use self::generator::Generator;
@@ -39,6 +41,8 @@ pub(crate) struct Load {
     pub duration: Option<Duration>,
     /// How long a transaction lasts, if records are sent in transactions.
     pub transaction: Option<Duration>,
+    /// How long records may wait without any acknowledgement. `None` sits out an outage until the duration is over.
+    pub stall_limit: Option<Duration>,
 }
 
 /// What a generator's thread leaves behind.
@@ -64,6 +68,7 @@ pub(crate) struct Running {
     /// The acknowledged records at the last tick.
     acknowledged: u64,
     last_progress: Instant,
+    stall_timer: StallTimer,
     longest_pause: Duration,
     has_given_up: bool,
 }
@@ -81,6 +86,13 @@ pub(crate) struct Finished {
 }
 
 impl Load {
+    /// The value for [`Self::stall_limit`]. A load with a duration ends anyway, unless the user waits less long.
+    pub fn stall_limit(props: &Properties, duration: Option<Duration>) -> Option<Duration> {
+        let has_limit = duration.is_none() || props.observer().wait_limit().is_some();
+
+        has_limit.then(|| backlog::stall_limit(props))
+    }
+
     /// The time from the start until the last record is due, if there is a limit.
     fn total_duration(&self) -> Option<Duration> {
         self.duration.map(|duration| duration.saturating_add(self.warmup))
@@ -114,6 +126,7 @@ impl Load {
             exits: Vec::new(),
             acknowledged: 0,
             last_progress: started,
+            stall_timer: StallTimer::start(),
             longest_pause: Duration::ZERO,
             has_given_up: false,
         };
@@ -188,6 +201,7 @@ impl Running {
 
     /// Waits a moment. Returns false once all records have their outcomes. Cancel safe.
     pub async fn tick(&mut self, longest: Duration, acknowledged: u64) -> bool {
+        self.give_up_if_stalled(acknowledged);
         self.give_up_if_late(acknowledged);
         let due = Instant::now() + longest;
 
@@ -218,14 +232,34 @@ impl Running {
 
         // One that makes none is down, and its records fail. `delivery.timeout.ms` would take minutes for that.
         if now >= self.last_progress.max(limit) + STALL_TIMEOUT {
-            if !std::mem::replace(&mut self.has_given_up, true) {
-                let seconds = STALL_TIMEOUT.as_secs();
-                self.host.tell(&format!(
-                    "nothing was acknowledged for {seconds} s, so the records that are left have failed"
-                ));
-            }
-            self.producers.iter().for_each(|producer| producer.backlog().discard());
+            self.give_up(STALL_TIMEOUT);
         }
+    }
+
+    fn give_up_if_stalled(&mut self, acknowledged: u64) {
+        let Some(limit) = self.task.load.stall_limit else {
+            return;
+        };
+
+        let waiting = self.producers.iter().map(|producer| producer.backlog().records());
+        let stalled = self.stall_timer.update(acknowledged, waiting.sum());
+
+        // A generator that was blocked adds the records that it held.
+        if stalled >= limit || self.has_given_up {
+            self.give_up(limit);
+        }
+    }
+
+    fn give_up(&mut self, waited: Duration) {
+        if !std::mem::replace(&mut self.has_given_up, true) {
+            let seconds = waited.as_secs();
+            self.host.tell(&format!(
+                "nothing was acknowledged for {seconds} s, so the records that are left have failed"
+            ));
+        }
+
+        self.task.is_stopped.store(true, Ordering::Relaxed);
+        self.producers.iter().for_each(|producer| producer.backlog().discard());
     }
 
     /// To be called after [`Self::tick`] has returned false.

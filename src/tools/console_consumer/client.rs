@@ -77,7 +77,9 @@ impl Client {
         }
 
         let props = properties_file::effective(props);
-        let target = choice.open(ui, session, Access::of_consumer(&props))?;
+        let target = choice
+            .limiting_all_waits()
+            .open(ui, session, Access::of_consumer(&props))?;
         target.typed.report_overridden(ui, &props)?;
 
         Ok(Self {

@@ -14,6 +14,7 @@ pub(crate) mod receipts;
 mod report;
 pub mod script;
 mod session;
+mod stall_watch;
 mod tombstones;
 pub(crate) mod tuning;
 pub(crate) mod tuning_args;
@@ -182,7 +183,7 @@ pub(crate) async fn connect_and_run(
     }
 
     let choice = choice.also_reading(|key| request.tuning.reads(key));
-    let target = choice.open(ui, session, Access::Change)?;
+    let target = choice.limiting_all_waits().open(ui, session, Access::Change)?;
     run(ui, &target, request).await
 }
 

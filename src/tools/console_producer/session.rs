@@ -11,6 +11,7 @@ use kt_client::producer::arrivals::Arrivals;
 use kt_client::props::Properties;
 use kt_client::wording;
 use kt_formats::wire::ErrorCode;
+use kt_frame::cluster::connect_deadline::AfterGivingUp;
 use kt_frame::cluster::log_producer_error;
 use kt_frame::process::shutdown::{self, ShutdownSignal};
 use kt_frame::ui::count;
@@ -21,6 +22,7 @@ use kt_lines::producer::{Blocks, Error, FailedLines, Interrupt, Parser, Sender, 
 
 use super::editor::Dialogue;
 use super::report::{self, Feedback};
+use super::stall_watch::StallWatch;
 use super::{Delivery, Feed, input};
 
 /// By then, a producer that makes no progress has given up.
@@ -102,6 +104,7 @@ impl Session<'_> {
         kt_client::allocator::keep_freed_memory();
         let blocks = opened.input.spawn(Arc::new(parser), spool);
         let unreachable = self.unreachable();
+        let stall_watch = self.watch_for_stall()?;
         let slow_end = explain_slow_end(signal.clone(), self.sender.producer.backlog());
         let sent = async {
             let stop = self.send_all(ui, blocks, progress, prompts, &mut signal).await?;
@@ -113,6 +116,8 @@ impl Session<'_> {
             () = unreachable => Some(Stop::Unreachable),
             never = slow_end => match never {},
         };
+
+        drop(stall_watch);
 
         // The bootstrap servers may have answered, so there may be records that wait for their brokers.
         if matches!(stop, Some(Stop::Unreachable)) {
@@ -171,6 +176,26 @@ impl Session<'_> {
         };
 
         async move { notice.notified().await }
+    }
+
+    /// Kafka's script reads on through an outage, and lets each buffer of records expire in turn.
+    fn watch_for_stall(&self) -> CliResult<Option<StallWatch>> {
+        if !self.feedback.behavior.accounts_for_records {
+            return Ok(None);
+        }
+
+        let after = match &self.delivery {
+            Delivery::SaveFailedLines { unreachable, .. } => AfterGivingUp::Notify(unreachable.clone()),
+            Delivery::Independent | Delivery::Atomic => AfterGivingUp::Exit,
+        };
+        let producer = &self.sender.producer;
+
+        Ok(Some(StallWatch::start(
+            self.props,
+            producer.backlog(),
+            producer.acknowledged(),
+            after,
+        )?))
     }
 
     /// Waits until each record that was sent has its outcome.
@@ -415,7 +440,9 @@ impl Session<'_> {
 
         if is_interrupted && (accounts || self.has_failures()) {
             let summary = match self.delivery {
-                Delivery::SaveFailedLines { .. } => format!("interrupted: {}", self.acknowledgements()()),
+                Delivery::SaveFailedLines { .. } => {
+                    format!("{}: {}", shutdown::cause_in_words(), self.acknowledgements()())
+                }
                 Delivery::Independent | Delivery::Atomic => shutdown::summary(),
             };
             ui.print_err(&summary)?;
@@ -429,6 +456,8 @@ impl Session<'_> {
             ui.print_err("the transaction was aborted, so no record was committed")
         } else if self.has_failures() && accounts && !self.is_sync {
             report::print_summary(ui, &self.sender)
+        } else if self.has_failures() && accounts {
+            ui.print_err(&self.acknowledgements()())
         } else {
             Ok(())
         }

@@ -113,6 +113,9 @@ impl Tuning {
 
         props.set("bootstrap.servers", target.bootstrap_servers());
         props.set_default("client.id", "console-producer");
+        if let Some(limit) = props.observer().wait_limit() {
+            props.set_default("max.block.ms", limit.as_millis().to_string());
+        }
 
         // Larger batches or a smaller buffer could defeat a limit that the user has set.
         let has_limit = given.contains_key("buffer.memory") || given.contains_key("max.request.size");

@@ -202,7 +202,7 @@ pub(crate) fn print_header(ui: &mut Ui, is_detailed: bool) -> CliResult {
 pub(crate) async fn run(ui: &mut Ui, session: &Session, cluster: Choice, request: ConsumerTest) -> CliResult {
     let access = Access::of_consumer(cluster.props());
     let cluster = cluster.also_reading(|key| request.library.has_own_property(key));
-    let target = cluster.open(ui, session, access)?;
+    let target = cluster.limiting_all_waits().open(ui, session, access)?;
 
     // A made-up group would later count as a stopped consumer. Kafka's script leaves it.
     let cleans_up = request.group.is_none() && ui.dialect().has_safeguards();

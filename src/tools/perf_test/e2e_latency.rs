@@ -222,7 +222,7 @@ pub(crate) struct LatencyTest {
 
 pub(crate) async fn run(ui: &mut Ui, session: &Session, cluster: Choice, request: LatencyTest) -> CliResult {
     let typed = cluster.overrides().clone();
-    let target = cluster.open(ui, session, Access::Change)?;
+    let target = cluster.limiting_all_waits().open(ui, session, Access::Change)?;
 
     let mut props = producer_properties(ui, &target);
     let tuning = Tuning {

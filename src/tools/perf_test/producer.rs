@@ -299,7 +299,7 @@ pub(crate) struct Workload {
 impl Workload {
     /// Opens the cluster, and adds the producer's properties.
     pub fn into_plan(self, ui: &Ui, session: &Session, cluster: Choice) -> CliResult<Plan> {
-        let target = cluster.open(ui, session, Access::Change)?;
+        let target = cluster.limiting_all_waits().open(ui, session, Access::Change)?;
         let mut props = producer_properties(ui, &target);
         props.set_default("client.id", kt_perf::library::PRODUCER_ID);
 

@@ -137,7 +137,7 @@ pub(crate) fn print_header(ui: &mut Ui) -> CliResult {
 }
 
 pub(crate) async fn run(ui: &mut Ui, session: &Session, cluster: Choice, request: ShareConsumerTest) -> CliResult {
-    let target = cluster.open(ui, session, Access::Change)?;
+    let target = cluster.limiting_all_waits().open(ui, session, Access::Change)?;
     let mut props = request.reading.properties(&target, Library::Native, "fetch.max.bytes");
     props.set("group.id", &request.group);
     props.set_default("client.id", kt_perf::library::SHARE_CONSUMER_ID);

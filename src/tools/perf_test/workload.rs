@@ -39,7 +39,7 @@ pub(crate) async fn run(ui: &mut Ui, session: &Session, cluster: Choice, mut req
     let library = request.workload.library;
     let cluster = cluster.also_reading(|key| library.has_own_property(key));
     let typed = cluster.overrides().clone();
-    let target = cluster.open(ui, session, Access::Change)?;
+    let target = cluster.limiting_all_waits().open(ui, session, Access::Change)?;
 
     let mut props = properties(producer_properties(ui, &target), &request.driver)?;
     request.tuning.apply(ui, &typed, &mut props.producer)?;

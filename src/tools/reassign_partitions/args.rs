@@ -87,7 +87,10 @@ impl Controllers {
             ..session.options().given()
         };
 
-        session.choose_with(ui, given)?.open_for_admin(ui, session, access)
+        session
+            .choose_with(ui, given)?
+            .limiting_all_waits()
+            .open_for_admin(ui, session, access)
     }
 }
 

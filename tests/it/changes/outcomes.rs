@@ -214,7 +214,10 @@ fn a_change_that_reaches_no_broker_is_not_journalled() {
         "kt configs set --broker 3 log.retention.ms=1d --wait 100ms",
         "does not list broker 3",
     );
-    user.fail(&format!("kt undo 1 --force {impatient}"), "Timed out");
+    user.fail(
+        &format!("kt undo 1 --force {impatient}"),
+        "timed out waiting for a broker",
+    );
 
     assert_eq!(user.succeed("kt log"), journal);
 }

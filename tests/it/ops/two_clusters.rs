@@ -28,7 +28,7 @@ async fn a_cluster_is_given_up_while_another_one_works() {
         &closed.local_addr().unwrap().to_string(),
         Properties::new().observed_by(&down),
     );
-    let GaveUp(lines) = tokio::select! {
+    let GaveUp { lines, .. } = tokio::select! {
         end = watch.run(&|_| {}) => end,
         _ = Admin::connect(&dead) => panic!("the client did not wait for the watch"),
     };

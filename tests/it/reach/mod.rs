@@ -1,6 +1,7 @@
 //! Clusters that cannot be reached directly.
 
 mod credentials;
+mod other_cluster;
 mod protection;
 mod proxy;
 mod tunnel_failures;

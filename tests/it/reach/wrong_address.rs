@@ -64,7 +64,7 @@ fn the_proxy_does_not_connect_to_itself() {
 }
 
 #[test]
-fn a_service_takes_a_new_producer_id_in_a_replaced_cluster() {
+fn a_service_does_not_write_to_a_cluster_that_has_replaced_its_own() {
     let (user, broker) = User::with_broker("--topic a:1");
     let mut proxy = user.start("kt rest-proxy --port 0");
     let url = proxy.value_of("rest.proxy.url");
@@ -76,9 +76,9 @@ fn a_service_takes_a_new_producer_id_in_a_replaced_cluster() {
             content_type,
             r#"{"records":[{"value":2}]}"#,
         );
-        assert_eq!(response.unwrap().status, 200);
+        response.unwrap().status
     };
-    post("a");
+    assert_eq!(post("a"), 200);
 
     // The new cluster gives the proxy's producer id to `kt produce`.
     drop(broker);
@@ -86,7 +86,7 @@ fn a_service_takes_a_new_producer_id_in_a_replaced_cluster() {
     let mut replacement = user.start(&format!("kt broker --port {port} --topic b:1"));
     replacement.value_of("bootstrap.servers");
     user.succeed("echo 1 | kt produce b");
-    post("b");
 
-    assert_eq!(user.succeed("kt consume b"), "1\n2\n");
+    assert_eq!(post("b"), 500);
+    assert_eq!(user.succeed("kt consume b"), "1\n");
 }

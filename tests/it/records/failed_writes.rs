@@ -130,7 +130,7 @@ fn one_input_does_not_end_up_in_two_clusters() {
     writeln!(input, "second").unwrap();
     drop(input);
 
-    producer.wait_for("now lead to another cluster");
+    producer.wait_for("now leads to another cluster");
     assert_eq!(producer.finish().0, 1);
     assert_eq!(other.succeed("kt consume t"), "");
 }

@@ -104,7 +104,7 @@ impl Setup {
 }
 
 /// Starts a command whose input the test writes while it runs.
-fn start_with_input(user: &User, line: &str) -> (Running, File) {
+pub(crate) fn start_with_input(user: &User, line: &str) -> (Running, File) {
     let pipe = uuid::Uuid::new_v4().to_string();
     user.succeed(&format!("mkfifo {pipe}"));
 

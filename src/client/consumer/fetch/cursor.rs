@@ -2,7 +2,7 @@
 //! ([`super::reading`]), or the task that fetches from its broker ([`super::source`]).
 
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use kt_formats::TopicPartition;
 use uuid::Uuid;
@@ -12,7 +12,9 @@ use super::position::Start;
 use crate::consumer::catalog::Incarnation;
 use crate::consumer::ledger::Position;
 use crate::diagnostics::pending_calls::Wait;
+use crate::error::ApiError;
 use crate::net::backoff::Backoff;
+use crate::wording;
 
 /// An offset that has to be looked up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -71,6 +73,17 @@ pub(super) struct Cursor {
     pub backoff: Backoff,
     /// Warns the user if fetches keep failing. Partitions that fail together share one warning.
     pub failure_warning: Option<Arc<Wait>>,
+    /// Set from a failed attempt until the next successful fetch.
+    pub stall: Option<Stall>,
+}
+
+/// A series of failed attempts to fetch a partition.
+#[derive(Clone, Debug)]
+pub(super) struct Stall {
+    pub since: Instant,
+    pub attempts: u32,
+    /// The latest cause that is known, in words for the user.
+    pub why: Option<String>,
 }
 
 impl Cursor {
@@ -96,6 +109,7 @@ impl Cursor {
             is_noted_in_catalog: false,
             backoff,
             failure_warning: None,
+            stall: None,
         }
     }
 
@@ -103,9 +117,30 @@ impl Cursor {
         self.end.is_some_and(|end| self.offset >= end)
     }
 
+    /// Notes a failure in an attempt that began at `started`.
+    pub fn note_failure(&mut self, started: Instant, cause: Option<&ApiError>) -> &mut Stall {
+        let stall = self.stall.get_or_insert(Stall {
+            since: started,
+            attempts: 0,
+            why: None,
+        });
+
+        if let Some(cause) = cause {
+            stall.why = Some(wording::obstacle(cause));
+        }
+        stall
+    }
+
     pub fn reset_to(&mut self, reset: Reset) {
         self.reset = Some(reset);
         self.last_fetched_epoch = NO_EPOCH;
         self.start_epoch = None;
+    }
+}
+
+impl Stall {
+    /// One attempt proves little, because its connection may have been half-open, or this process suspended.
+    pub fn exceeds(&self, limit: Duration) -> bool {
+        self.attempts > 1 && self.since.elapsed() >= limit
     }
 }

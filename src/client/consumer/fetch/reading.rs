@@ -16,6 +16,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use kt_formats::TopicPartition;
+use kt_formats::wire::ErrorCode;
 use tokio::sync::{Semaphore, mpsc};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
@@ -196,12 +197,17 @@ impl Context {
             self.admin.router.switch_broker();
         }
 
+        let started = std::time::Instant::now();
+        let mut cause = ErrorCode::LEADER_NOT_AVAILABLE.into();
         let metadata = if may_use_cache && let Some(cached) = self.cached_metadata(&names, &cursors) {
             cached
         } else {
             match self.shared.refresh_named(&names).await {
-                // Like Java's consumer, wait for an unreachable cluster without a deadline.
-                Err(e) if e.is_retriable() => Metadata::default(),
+                // Like Java's consumer, keep trying an unreachable cluster.
+                Err(e) if e.is_retriable() => {
+                    cause = e;
+                    Metadata::default()
+                }
                 result => result?,
             }
         };
@@ -214,6 +220,7 @@ impl Context {
                 Route::Waiting => {
                     // Stop warning about the last failed fetch. The diagnostics report the missing leader instead.
                     cursor.failure_warning = None;
+                    cursor.note_failure(started, Some(&cause));
                     waiting.push(cursor);
                 }
                 Route::Outdated => {}
@@ -315,6 +322,12 @@ impl Context {
     /// Hands cursors back to the routing task, which looks up their leaders after a back-off. The cursors share the
     /// shortest of their back-offs, so that one Metadata request serves them all.
     pub fn retry_later(&self, mut cursors: Vec<Cursor>, cause: Option<&ApiError>) {
+        let now = std::time::Instant::now();
+        for cursor in &mut cursors {
+            cursor.note_failure(now, cause).attempts += 1;
+        }
+        self.drop_stalled(&mut cursors);
+
         let pauses = cursors.iter_mut().map(|cursor| cursor.backoff.next_pause(cause));
         if let Some(pause) = pauses.min() {
             let not_before = Instant::now() + pause;
@@ -323,14 +336,38 @@ impl Context {
         }
     }
 
-    /// Notes why a fetch has failed, so that the user is warned if it keeps failing.
-    pub fn note_failure(&self, cursors: &mut [Cursor], cause: &ApiError) {
+    /// Gives up the cursors that have only failed for as long as the consumer waits, and tells the consumer.
+    fn drop_stalled(&self, cursors: &mut Vec<Cursor>) {
+        let Some(limit) = *self.shared.stall_limit.lock() else {
+            return;
+        };
+        let is_overdue = |cursor: &mut Cursor| cursor.stall.as_ref().is_some_and(|stall| stall.exceeds(limit));
+
+        let mut by_cause: BTreeMap<String, Vec<TopicPartition>> = BTreeMap::new();
+        for cursor in cursors.extract_if(.., is_overdue) {
+            let why = cursor.stall.and_then(|stall| stall.why);
+            let why = why.unwrap_or_else(|| "its leader does not respond".to_owned());
+            by_cause.entry(why).or_default().push(cursor.partition);
+        }
+
+        for (why, partitions) in by_cause {
+            self.shared.send(Message::Stalled {
+                reading_id: self.reading_id,
+                partitions,
+                why,
+            });
+        }
+    }
+
+    /// Notes why a fetch that was sent at `sent_at` has failed, so that the user is warned if it keeps failing.
+    pub fn note_failure(&self, cursors: &mut [Cursor], sent_at: std::time::Instant, cause: &ApiError) {
         let earlier = cursors.iter().find_map(|cursor| cursor.failure_warning.clone());
         let partitions = cursors.iter().map(|cursor| &cursor.partition).collect();
         let wait = Wait::for_partitions(earlier, self.admin.observer(), partitions, cause);
 
         for cursor in cursors {
             cursor.failure_warning = Some(wait.clone());
+            cursor.note_failure(sent_at, Some(cause));
         }
     }
 

@@ -192,7 +192,9 @@ impl BrokerFetcher {
 
         let request = request.with_max_bytes(self.size.response_bytes());
         let max_wait = Duration::from_millis(u64::try_from(request.max_wait_ms).unwrap_or(0));
-        let timeout = admin.request_timeout() + max_wait;
+        let wait_limit = admin.observer().wait_limit().unwrap_or(Duration::MAX);
+        // Two attempts fit into the limit.
+        let timeout = admin.request_timeout().min(wait_limit / 2) + max_wait;
 
         let sent_at = Instant::now();
         let response = conn.call(&request, self.version, timeout).await;
@@ -209,7 +211,7 @@ impl BrokerFetcher {
         match checked {
             Ok(response) => Ok(Some(PartitionResponses::new(response, self.version))),
             Err(e) => {
-                self.context.note_failure(&mut self.cursors, &e);
+                self.context.note_failure(&mut self.cursors, sent_at, &e);
                 retry_or_fail(&self.context, std::mem::take(&mut self.cursors), e)?;
                 Ok(None)
             }
@@ -400,7 +402,8 @@ impl BrokerFetcher {
     /// Keeps the cursors that stay with this broker for the next fetch, and hands the others back for a new lookup.
     fn requeue(&mut self, mut by_outcome: CursorsByOutcome) {
         for (code, mut cursors) in by_outcome.failed {
-            self.context.note_failure(&mut cursors, &ErrorCode::from(code).into());
+            self.context
+                .note_failure(&mut cursors, Instant::now(), &ErrorCode::from(code).into());
             by_outcome.needs_lookup.extend(clear_preferred_replicas(cursors));
         }
         self.context.retry_later(by_outcome.needs_lookup, None);
@@ -429,6 +432,7 @@ impl BrokerFetcher {
     fn note_success(&self, cursor: &mut Cursor, records: &[u8]) {
         cursor.backoff.reset();
         cursor.failure_warning = None;
+        cursor.stall = None;
 
         let fingerprint = if self.fetches_by_name() {
             Fingerprint::of(records, cursor.offset, cursor.leader_epoch)

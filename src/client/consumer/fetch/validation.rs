@@ -59,7 +59,7 @@ pub(super) async fn validate(context: &Context, cursors: Vec<Cursor>) -> Result<
     }
 
     if let Some(cause) = retriable_error {
-        context.note_failure(&mut waiting, &cause);
+        context.note_failure(&mut waiting, std::time::Instant::now(), &cause);
         context.retry_later(waiting, Some(&cause));
     }
 

@@ -8,4 +8,4 @@
 #[cfg_attr(windows, path = "windows.rs")]
 mod system;
 
-pub(super) use system::{AddrInfo, NewStream, Stream, freeaddrinfo, getaddrinfo, replace};
+pub(super) use system::{AddrInfo, CAN_ADOPT, NewStream, Stream, adopt, duplicate, freeaddrinfo, getaddrinfo, replace};

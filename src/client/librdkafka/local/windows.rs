@@ -11,6 +11,17 @@ pub use windows_sys::Win32::Networking::WinSock::{ADDRINFOA as AddrInfo, freeadd
 pub type NewStream = std::net::TcpStream;
 pub type Stream = tokio::net::TcpStream;
 
+/// Windows cannot replace a socket, so every connection is relayed.
+pub const CAN_ADOPT: bool = false;
+
+pub fn duplicate(_: &Stream) -> io::Result<NewStream> {
+    Err(io::ErrorKind::Unsupported.into())
+}
+
+pub fn adopt(_: c_int, _: &NewStream) -> io::Result<()> {
+    Err(io::ErrorKind::Unsupported.into())
+}
+
 /// Connects librdkafka's socket to a temporary listener, and returns the accepted end. The name is that of the Unix
 /// version, which replaces the socket instead. Windows cannot do that.
 ///

@@ -54,6 +54,8 @@ const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
 const MAX_PARTITIONS_PER_REQUEST: usize = 1000;
 /// How many brokers a fetcher is told about, besides the bootstrap servers.
 const MAX_KNOWN_BROKERS: usize = 10;
+/// How long Java's consumer waits when it closes.
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(30);
 /// The default of `auto.commit.interval.ms`.
 const DEFAULT_COMMIT_INTERVAL_MS: u64 = 5000;
 
@@ -483,23 +485,37 @@ impl Member {
     /// Commits the positions, unless `enable.auto.commit` is off, and leaves the group.
     ///
     /// # Errors
-    /// The commit failed. The member has left the group regardless.
-    pub fn close(mut self) -> Result<(), ApiError> {
-        self.commit_and_leave()
+    /// The commit failed, or the coordinator has not responded in time.
+    pub fn close(self) -> Result<(), ApiError> {
+        let limit = self.close_timeout();
+
+        run_within(limit, move || { self }.commit_and_leave())
     }
 
     /// Like [`Member::close`], for a process that is about to exit: does not wait for librdkafka's threads.
     ///
     /// # Errors
-    /// The commit failed. The member has left the group regardless.
-    pub fn close_at_exit(mut self) -> Result<(), ApiError> {
-        let committed = self.commit_and_leave();
+    /// The commit failed, or the coordinator has not responded in time.
+    pub fn close_at_exit(self) -> Result<(), ApiError> {
+        let limit = self.close_timeout();
 
-        // The consumer is closed directly, because its `Drop` checks only every 100 ms whether closing is done.
-        // SAFETY: `self` holds the client, and its thread has ended.
-        unsafe { rdkafka_sys::rd_kafka_consumer_close(self.consumer.client().native_ptr()) };
-        std::mem::forget(self);
-        committed
+        self.close_at_exit_within(limit)
+    }
+
+    pub(crate) fn close_at_exit_within(mut self, limit: Duration) -> Result<(), ApiError> {
+        run_within(limit, move || {
+            let committed = self.commit_and_leave();
+
+            // The consumer is closed directly, because its `Drop` checks only every 100 ms whether closing is done.
+            // SAFETY: `self` holds the client, and its thread has ended.
+            unsafe { rdkafka_sys::rd_kafka_consumer_close(self.consumer.client().native_ptr()) };
+            std::mem::forget(self);
+            committed
+        })
+    }
+
+    fn close_timeout(&self) -> Duration {
+        self.props.observer().wait_limit().unwrap_or(CLOSE_TIMEOUT)
     }
 
     fn commit_and_leave(&mut self) -> Result<(), ApiError> {
@@ -532,6 +548,23 @@ impl Drop for Member {
     fn drop(&mut self) {
         self.leave();
     }
+}
+
+/// librdkafka's commit has no timeout, and never returns if its coordinator has died during an earlier commit. So the
+/// closing runs on a thread, which is left behind after `limit`.
+fn run_within(limit: Duration, close: impl FnOnce() -> Result<(), ApiError> + Send + 'static) -> Result<(), ApiError> {
+    let (done, result) = std::sync::mpsc::channel();
+    let thread = std::thread::Builder::new().name("kt-group-close".to_owned());
+    thread
+        .spawn(move || done.send(close()))
+        .map_err(|e| ApiError::kafka(format!("Cannot start the thread that leaves the group: {e}")))?;
+
+    result.recv_timeout(limit).unwrap_or_else(|_| {
+        let seconds = limit.as_secs();
+        Err(ApiError::timeout(format!(
+            "the group's coordinator has not responded for {seconds} s"
+        )))
+    })
 }
 
 fn commit_interval(props: &Properties) -> Duration {

@@ -27,6 +27,7 @@ use crate::config::{Address, ClientConfig};
 use crate::error::ApiError;
 use crate::net::backoff::Backoff;
 use crate::net::cluster::Cluster;
+use crate::net::cluster_id;
 use crate::net::conn::{Conn, ConnSettings, Timeouts};
 use crate::net::metadata::Prefetch;
 use crate::net::node_check::{NodeCheck, NodeIdentity};
@@ -90,8 +91,7 @@ pub(crate) fn producer_id_request() -> InitProducerIdRequest {
 
 impl Nodes {
     pub fn new(config: ClientConfig, settings: ConnSettings, route: Route, cluster: Arc<Cluster>) -> Self {
-        let check_setting = config.props.get("metadata.cluster.check.enable");
-        let checks_nodes = !check_setting.is_some_and(|value| value.eq_ignore_ascii_case("false"));
+        let checks_nodes = cluster_id::is_checked(&config.props);
 
         Self {
             observer: config.props.observer(),
@@ -181,6 +181,14 @@ impl Nodes {
         if is_other_cluster && self.checks_nodes && !self.config.bootstrap.contains(&address) {
             conn.close();
             return Err(ApiError::disconnected(format!("{address} belongs to another cluster")));
+        }
+
+        if self.checks_nodes
+            && let Some(id) = &refreshed.view.cluster_id
+            && let Err(e) = self.observer.admit_cluster(&self.config.bootstrap, &address, id)
+        {
+            conn.close();
+            return Err(e);
         }
 
         // The response has named the cluster, so the node check need not request the cluster id again.
@@ -369,8 +377,8 @@ impl Nodes {
 /// Calls `request` for the nodes in order, and returns the first success.
 ///
 /// The next node is tried when a request fails or after 300 ms, while earlier requests stay in flight. An error that is
-/// not retriable is returned at once, except a failed TLS handshake, which another node may not have. If all nodes fail,
-/// the first such failure is returned, or else the last error.
+/// not retriable is returned at once, except a failed TLS handshake or another cluster at the address, which the other
+/// nodes may not have. If all nodes fail, the first such failure is returned, or else the last error.
 pub async fn first_answer<N, T, F>(nodes: impl IntoIterator<Item = N>, request: impl Fn(N) -> F) -> Result<T, ApiError>
 where
     F: Future<Output = Result<T, ApiError>>,
@@ -378,7 +386,7 @@ where
     let mut nodes = nodes.into_iter().peekable();
     let mut in_flight = FuturesUnordered::new();
     let mut last_error = ErrorCode::BROKER_NOT_AVAILABLE.into();
-    let mut tls_error = None;
+    let mut refusal = None;
 
     loop {
         if let Some(node) = nodes.next() {
@@ -389,10 +397,10 @@ where
             biased;
             result = in_flight.next() => match result {
                 Some(Err(e)) if e.is_retriable() => last_error = e,
-                Some(Err(e)) if e.is_tls() => tls_error = tls_error.or(Some(e)),
+                Some(Err(e)) if e.is_tls() || e.is_other_cluster() => refusal = refusal.or(Some(e)),
                 Some(result) => return result,
                 // No request is in flight and no node is left, so all nodes have failed.
-                None => return Err(tls_error.unwrap_or(last_error)),
+                None => return Err(refusal.unwrap_or(last_error)),
             },
             () = tokio::time::sleep(HEAD_START), if nodes.peek().is_some() => {}
         }

@@ -150,7 +150,7 @@ impl Gate {
 
     /// Returns the same client, but its plans pass this gate.
     pub fn guard(self: &Arc<Self>, admin: &Admin) -> Admin {
-        admin.with_attachment(Some(self.clone()))
+        admin.on_current_cluster().with_attachment(Some(self.clone()))
     }
 
     /// Returns the same client without its gate, for changes that the caller reverts itself. It only reads if the

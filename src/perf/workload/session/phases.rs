@@ -103,6 +103,7 @@ impl Session<'_> {
             records: self.test.workload.records.unwrap_or(u64::MAX),
             duration: None,
             transaction: None,
+            stall_limit: Load::stall_limit(&self.test.props.producer, None),
         };
 
         let mut start = self.restart_measurements();
