@@ -6,6 +6,7 @@ use std::ops::ControlFlow;
 use kt_client::ApiError;
 use kt_client::consumer::Consumer;
 use kt_client::props::Properties;
+use kt_formats::TopicPartition;
 
 use super::{Chunk, OwnedRecord, Record};
 
@@ -19,6 +20,11 @@ pub trait Sink {
 
     /// Writes out the records that the sink has taken. Returns false if that failed.
     fn flush(&mut self) -> bool;
+
+    /// Whether the group's position must not move to this offset yet. The sink then sets it later, or never.
+    fn holds_position(&mut self, _partition: &TopicPartition, _offset: i64) -> bool {
+        false
+    }
 
     /// Whether the sink has no use for a record, which it then neither takes nor sees in advance.
     fn skips(&self, _record: &Record<'_>) -> bool {
@@ -91,7 +97,9 @@ impl Delivery {
         // Returns false if the flush has failed. A consumer that never commits can advance without one.
         let flush_and_advance = |sink: &mut dyn Sink, next_offset: i64| {
             let is_delivered = !consumer.commits() || sink.flush();
-            if is_delivered {
+            let is_held = is_delivered && consumer.commits() && sink.holds_position(chunk.partition(), next_offset);
+
+            if is_delivered && !is_held {
                 rebalance_guard.advance(chunk, next_offset);
             }
             is_delivered

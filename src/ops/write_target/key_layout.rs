@@ -6,8 +6,6 @@ use std::collections::BTreeSet;
 
 use kt_client::producer::KeyPlacement;
 
-use super::Target;
-
 /// A partitioner is not taken for the topic's own if it fits the sample by chance more often than once in so many times.
 const CONVINCING_ODDS: usize = 256;
 
@@ -120,26 +118,11 @@ impl KeySample {
 
         defaults.find(|partitioner| self.fits(*partitioner, partitions))
     }
-
-    pub fn layout(&self, partitions: usize) -> KeyLayout {
-        KeyLayout::of(self.partitioner(partitions), self.len(), partitions)
-    }
 }
 
 /// Whether a partitioner that fits so many keys is unlikely to do so by chance.
 pub(super) fn is_convincing(keys: usize, partitions: usize) -> bool {
     partitions.saturating_pow(u32::try_from(keys).unwrap_or(u32::MAX)) >= CONVINCING_ODDS
-}
-
-impl Target {
-    /// Judges the oldest and the newest records of the partitions. The oldest show whether partitions were added, or
-    /// whether the producers have changed.
-    pub async fn key_layout(&mut self) -> KeyLayout {
-        match self.read_keys_at_ends().await {
-            Some((keys, partitions)) => keys.layout(partitions),
-            None => KeyLayout::Unknown,
-        }
-    }
 }
 
 #[cfg(test)]
@@ -157,6 +140,10 @@ mod tests {
         sample
     }
 
+    fn layout(sample: &KeySample, partitions: usize) -> KeyLayout {
+        KeyLayout::of(sample.partitioner(partitions), sample.len(), partitions)
+    }
+
     #[test]
     fn each_default_partitioner_is_recognized() {
         for partitioner in Partitioner::DEFAULTS {
@@ -165,7 +152,7 @@ mod tests {
                 partitions: 6,
             };
 
-            assert_eq!(placed(partitioner, 0..20, 6).layout(6), expected);
+            assert_eq!(layout(&placed(partitioner, 0..20, 6), 6), expected);
         }
     }
 
@@ -173,7 +160,7 @@ mod tests {
     fn few_keys_and_added_partitions_name_no_partitioner() {
         let [java, ..] = Partitioner::DEFAULTS;
 
-        assert_eq!(placed(java, 0..2, 6).layout(6), KeyLayout::Unknown);
-        assert_eq!(placed(java, 0..20, 3).layout(6), KeyLayout::Mixed);
+        assert_eq!(layout(&placed(java, 0..2, 6), 6), KeyLayout::Unknown);
+        assert_eq!(layout(&placed(java, 0..20, 3), 6), KeyLayout::Mixed);
     }
 }

@@ -12,10 +12,9 @@ use kt_formats::record::Record;
 use kt_formats::wire::ErrorCode;
 
 use super::key_homes::KeyHomes;
-use super::key_layout::KeySample;
 use super::{Facts, Target};
 use crate::records::last::{self, Wanted};
-use crate::records::{self, LeaderTimeouts, OwnedRecord, Partitions, Reader, Selection, Span, Times};
+use crate::records::{self, LeaderTimeouts, OwnedRecord, Partitions, Selection, Times};
 use crate::time::short_duration;
 
 const SAMPLED_RECORDS: usize = 10;
@@ -27,8 +26,6 @@ const KEYS_TIMEOUT: Duration = Duration::from_secs(30);
 const MAX_PARTITIONS: usize = 16;
 /// At each end of a partition. The markers of transactions take offsets too.
 const OFFSETS_AT_END: i64 = 8;
-/// At each end of a partition, for the layout of its keys.
-const KEYS_AT_END: usize = 32;
 /// A broker sends the first batch even if it is larger.
 const FETCH_BYTES: &str = "65536";
 
@@ -122,43 +119,6 @@ impl Target {
         }
     }
 
-    /// Returns keys from both ends of the first partitions, and the number of all partitions.
-    pub(super) async fn read_keys_at_ends(&mut self) -> Option<(KeySample, usize)> {
-        tokio::time::timeout(SAMPLE_TIMEOUT, self.find_keys_at_ends())
-            .await
-            .ok()?
-    }
-
-    async fn find_keys_at_ends(&mut self) -> Option<(KeySample, usize)> {
-        let mut partitions = self.partitions().await.ok()?;
-        partitions.set("max.partition.fetch.bytes", FETCH_BYTES);
-
-        let (mut spans, gaps) = records::Range::ALL.spans(&mut partitions).await.ok()?;
-        let count = spans.len();
-        if !gaps.is_empty() {
-            return None;
-        }
-
-        // Added partitions come last, so the first ones have the keys from before that.
-        spans.retain(|span| span.end > Some(span.start));
-        spans.sort_by_key(|span| span.partition.partition);
-        spans.truncate(MAX_PARTITIONS);
-        partitions.retain(|number| spans.iter().any(|span| span.partition.partition == number));
-
-        let selection = Selection::default();
-        let wanted = Wanted::PerPartition(KEYS_AT_END);
-        let (oldest, newest) = tokio::join!(
-            oldest_keys(partitions.clone(), spans.clone()),
-            last::find_in(partitions, spans, wanted, Times::ALL, &selection)
-        );
-
-        let mut keys = oldest?;
-        for record in newest.ok()?.records {
-            record.with(|record| keys.add(record.received.partition, record.received.key));
-        }
-        Some((keys, count))
-    }
-
     /// The oldest comes first. `None` if they cannot be read.
     pub(super) async fn last_records(&mut self) -> Option<&[OwnedRecord]> {
         match self.sample().await {
@@ -247,38 +207,6 @@ impl Target {
             None => Partitions::of_topics(&props, std::slice::from_ref(&self.topic), LeaderTimeouts::default()).await,
         }
     }
-}
-
-/// Compaction leaves holes, so this reads on until each partition has shown a record.
-async fn oldest_keys(partitions: Partitions, spans: Vec<Span>) -> Option<KeySample> {
-    let mut keys = KeySample::default();
-    let mut unseen = BTreeSet::from_iter(spans.iter().map(|span| span.partition.partition));
-
-    let has_end = true;
-    let mut reader = Reader::of_spans(partitions, spans, has_end).ok()?;
-
-    while !unseen.is_empty() {
-        let chunk = match reader.next().await.ok()? {
-            records::Event::Records(chunk) if unseen.contains(&chunk.partition().partition) => chunk,
-            records::Event::Records(_) | records::Event::Missing(_) => continue,
-            records::Event::End => break,
-        };
-
-        let partition = chunk.partition().partition;
-        let enough = keys.len() + KEYS_AT_END;
-        let visited = chunk.visit_raw(&mut |record| {
-            unseen.remove(&partition);
-            keys.add(partition, record.key);
-
-            if keys.len() < enough {
-                ControlFlow::Continue(())
-            } else {
-                ControlFlow::Break(())
-            }
-        });
-        visited.ok()?;
-    }
-    Some(keys)
 }
 
 fn assignments(extents: &Extents, part: impl Fn(&Range<i64>) -> Range<i64>) -> Vec<Assignment> {

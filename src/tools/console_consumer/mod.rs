@@ -15,6 +15,7 @@ pub mod json_record;
 mod json_text;
 mod key;
 mod layout;
+mod new_topics;
 mod no_records;
 pub(crate) mod position;
 pub(crate) mod printer;
@@ -38,6 +39,7 @@ use kt_ops::records::Range;
 
 use self::client::Client;
 use self::key::Key;
+use self::new_topics::await_topics;
 use self::printer::{Printer, Printing};
 use self::read::{End, Outcome, Session, unknown_error};
 use self::source::Source;
@@ -120,6 +122,8 @@ pub(crate) struct Behavior {
     is_quiet_at_closed_pipe: bool,
     /// Whether the timeout starts only when the group has assigned partitions.
     awaits_assignment: bool,
+    /// Whether the timeout is a success only if the leaders confirm that all records have been read.
+    proves_end: bool,
 }
 
 impl Behavior {
@@ -129,6 +133,7 @@ impl Behavior {
         commits_exactly: false,
         is_quiet_at_closed_pipe: false,
         awaits_assignment: false,
+        proves_end: false,
     };
 
     pub const KT: Self = Self {
@@ -137,6 +142,7 @@ impl Behavior {
         commits_exactly: true,
         is_quiet_at_closed_pipe: true,
         awaits_assignment: true,
+        proves_end: true,
     };
 }
 
@@ -206,6 +212,7 @@ impl Consumer {
             }
             client.props.set("allow.auto.create.topics", "false");
 
+            await_topics(&mut client, &mut reading).await?;
             if let Subscription::Topics(topics) = &reading.subscription {
                 for topic in topics {
                     reading::ensure_exists(&client.props, topic, reading.partitions.iter().max().copied()).await?;

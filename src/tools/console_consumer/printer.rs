@@ -1,6 +1,8 @@
 //! Decodes, filters and prints records.
 
 use std::io::Write;
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::Relaxed;
 
 use kt_client::java_class;
 use kt_client::props::Properties;
@@ -81,6 +83,8 @@ pub struct Printer {
     without_result: usize,
     /// How many records were skipped because `--jq` has failed on them.
     skipped: usize,
+    /// Whether `--jq` has run without an error on a record that has a value.
+    has_query_judged: AtomicBool,
     is_finished: bool,
     /// Whether to point out the next value that begins with a schema id.
     suggests_registry: bool,
@@ -192,6 +196,7 @@ impl Printer {
             has_warned_of_query: false,
             without_result: 0,
             skipped: 0,
+            has_query_judged: AtomicBool::new(false),
             is_finished: false,
             is_script: printing.deserializes_like_kafka,
             embeds_json: printing.embeds_json,
@@ -268,13 +273,27 @@ impl Printer {
         let embedded = self.embeds_json.then(|| with_embedded_value(r));
         let r = embedded.as_ref().unwrap_or(r);
 
-        if let Some(applied) = query.apply_to_fields(r, out) {
-            return applied;
-        }
+        let applied = query.apply_to_fields(r, out).unwrap_or_else(|| {
+            line.clear();
+            self.selection.export(raw, r, line);
+            query.apply(line, out)
+        })?;
 
-        line.clear();
-        self.selection.export(raw, r, line);
-        query.apply(line, out)
+        // Any field of a tombstone is null, so a wrong expression works on it.
+        if r.value.is_some() && !self.has_query_judged.load(Relaxed) {
+            self.has_query_judged.store(true, Relaxed);
+        }
+        Ok(applied)
+    }
+
+    /// Fails if `--jq` has failed on every record so far. The mistake is then more likely in the expression.
+    pub fn ensure_query_judged(&self) -> CliResult {
+        if self.skipped > 0 && !self.has_query_judged.load(Relaxed) {
+            return Err(CliError::failed(
+                "--jq has failed on every record, so none of them counts as read; correct the expression",
+            ));
+        }
+        Ok(())
     }
 
     /// Writes `r`, which is `raw` after decoding.

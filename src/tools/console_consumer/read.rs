@@ -1,6 +1,7 @@
 //! Reads records and passes them to the printer (Kafka: `ConsoleConsumer.process`).
 
-mod keys;
+mod latest;
+mod timeout;
 
 use std::collections::HashSet;
 use std::io;
@@ -16,7 +17,9 @@ use kt_frame::process::system;
 use kt_frame::ui::count;
 use kt_frame::ui::progress::Work;
 use kt_frame::{CliError, CliResult, Ui};
+use kt_ops::harm::HarmId;
 use kt_ops::records::committed;
+use kt_ops::records::key::RawKey;
 use kt_ops::records::last::{self, Wanted};
 use kt_ops::records::open_transactions::{HeldBack, Hidden, Released};
 use kt_ops::records::{
@@ -24,20 +27,20 @@ use kt_ops::records::{
 };
 use tokio::time::Instant;
 
-use self::keys::KeySearch;
+use self::timeout::CatchUp;
 use super::backlog::Backlog;
 use super::printer::{PrintError, Printer};
 use super::source::{self, Source};
-use super::unjudged::FirstOffsets;
+use super::unjudged::HeldPositions;
 use super::unread::{self, Reader, Unread};
 use super::{Extent, Start, no_records};
 
 const CLASS: &str = "org.apache.kafka.tools.consumer.ConsoleConsumer";
 
-/// How long `--stop-at-end` in a group waits by default. A crashed member keeps its partitions for 45 seconds.
-const BACKLOG_TIMEOUT: Duration = Duration::from_secs(60);
 /// How long the look for open transactions may delay the end at `--timeout-ms`.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
+/// How long a member that has given up on a broker still tries to commit. Its coordinator may be another one.
+const LAST_COMMIT_TIMEOUT: Duration = Duration::from_secs(1);
 
 pub struct Outcome {
     pub end: End,
@@ -91,22 +94,28 @@ pub struct Session<'a> {
     incomplete: HashSet<TopicPartition>,
     lacks_only_deleted: bool,
     has_explained_emptiness: bool,
+    /// Whether it has waited for a broker in vain.
+    has_given_up: bool,
     signal: Option<ShutdownSignal>,
     /// Why it takes no more records, other than `max`.
     end: Option<End>,
     assigned: HashSet<TopicPartition>,
     backlog: Option<Backlog>,
     unread: Option<Arc<Unread>>,
-    first_offsets: FirstOffsets,
+    held_positions: HeldPositions,
+    /// Whether the user has accepted a filter whose field no record has.
+    accepts_unmatched_field: bool,
+    /// Set from `--timeout-ms` until the next record.
+    catch_up: Option<CatchUp>,
     /// The rest of a range, which is read after the records before its open transactions.
     hidden: Option<(Partitions, Hidden)>,
     held_back: Option<HeldBack>,
-    key_search: KeySearch,
 }
 
 impl<'a> Session<'a> {
     pub fn new(ui: &'a mut Ui, printer: &'a mut Printer, source: &'a Source) -> Self {
         Self {
+            accepts_unmatched_field: !ui.consent().checks(HarmId::UNMATCHED_GUARD),
             ui,
             printer,
             source,
@@ -115,23 +124,21 @@ impl<'a> Session<'a> {
             incomplete: HashSet::new(),
             lacks_only_deleted: true,
             has_explained_emptiness: false,
+            has_given_up: false,
             signal: None,
             end: None,
             assigned: HashSet::new(),
             backlog: None,
             unread: None,
-            first_offsets: FirstOffsets::default(),
+            held_positions: HeldPositions::default(),
+            catch_up: None,
             hidden: None,
             held_back: None,
-            key_search: KeySearch::NotNarrowed,
         }
     }
 
     pub async fn run(mut self) -> Outcome {
-        let mut end = self.read_once().await;
-        if matches!(end, End::Done) && self.widen_key_search() {
-            end = self.read_once().await;
-        }
+        let end = self.read().await;
 
         Outcome {
             end: self.check_completeness(end),
@@ -142,7 +149,7 @@ impl<'a> Session<'a> {
         }
     }
 
-    async fn read_once(&mut self) -> End {
+    async fn read(&mut self) -> End {
         match self.open().await {
             Ok(mut consumer) => {
                 let is_deferred = consumer.commits() && self.printer.holds_output(self.ui);
@@ -162,14 +169,16 @@ impl<'a> Session<'a> {
                 if is_deferred {
                     end = self.print_deferred(end);
                 }
+                end = self.settle_held_positions(&consumer, end);
                 end = self.give_back_unread(end).await;
-                if self.ensure_judged().is_err() {
-                    self.first_offsets.rewind(&consumer);
-                }
                 self.leave_group(consumer, end)
             }
             Err(end) => end,
         }
+    }
+
+    fn raw_key(&self) -> Option<&'a RawKey> {
+        self.source.reading.key.as_ref()?.raw()
     }
 
     /// Turns a regular end into a failure if the output may lack records.
@@ -197,11 +206,38 @@ impl<'a> Session<'a> {
         )))
     }
 
-    /// Fails if the key or a filter could not be compared with any record.
+    /// Fails a run that would end with its positions held, unless the user lets it commit.
+    fn settle_held_positions(&mut self, consumer: &Consumer, end: End) -> End {
+        // `check_completeness` reports what could not be judged at all.
+        if self.held_positions.is_empty() || !matches!(end, End::Done | End::TimedOut) || self.ensure_judged().is_err()
+        {
+            return end;
+        }
+
+        if let Some(harm) = Filter::unmatched_field(&self.printer.selection.filters)
+            && let Err(refused) = self.ui.consent().permit(harm)
+        {
+            // Stderr may be closed.
+            let _ = self.ui.print_err("the group commits none of these records");
+            return End::Fatal(refused.into());
+        }
+
+        self.held_positions.release(consumer);
+        end
+    }
+
+    fn may_commit(&self) -> bool {
+        let has_fields = || Filter::unmatched_field(&self.printer.selection.filters).is_none();
+
+        self.ensure_judged().is_ok() && (self.accepts_unmatched_field || has_fields())
+    }
+
+    /// Fails if the key, a filter or `--jq` could not be applied to any record.
     fn ensure_judged(&self) -> CliResult {
         if let Some(key) = &self.source.reading.key {
             key.ensure_judged()?;
         }
+        self.printer.ensure_query_judged()?;
 
         Filter::ensure_judged(&self.printer.selection.filters).map_err(|e| CliError::failed(e.to_string()))
     }
@@ -266,7 +302,14 @@ impl<'a> Session<'a> {
         let read = self.read;
         shutdown::report_progress(move || format!("{read} records were read, but their offsets may not be committed"));
 
-        match (consumer.close_at_exit(), end) {
+        let closed = if self.has_given_up || shutdown::has_given_up() {
+            let time_to_connect = self.source.client.props.observer().time_to_connect();
+            consumer.close_at_exit_within(LAST_COMMIT_TIMEOUT + time_to_connect)
+        } else {
+            consumer.close_at_exit()
+        };
+
+        match (closed, end) {
             (Err(e), End::Done | End::TimedOut) if self.source.reading.behavior.commits_exactly => {
                 End::Fatal(CliError::failed(format!(
                     "the offsets were not committed, so the group will get these records again: {}",
@@ -328,11 +371,10 @@ impl<'a> Session<'a> {
         range: Range,
         until_offset: Option<i64>,
     ) -> Result<Consumer, End> {
-        let (mut partitions, mut spans) = self.find_spans(topics, range).await?;
+        let (partitions, mut spans) = self.find_spans(topics, range).await?;
         end_spans_at(&mut spans, until_offset);
 
         if range.stop_at_end {
-            self.narrow_to_key(&mut partitions, &mut spans).await;
             self.hidden = Hidden::of(&partitions, range.times, until_offset).map(|hidden| (partitions.clone(), hidden));
         } else {
             self.note(partitions.open_transactions())?;
@@ -427,6 +469,13 @@ impl<'a> Session<'a> {
             self.report(gap).map_err(End::Fatal)?;
         }
 
+        // A read without an end would go on for ever, and never come to report its failure.
+        let has_limit = source.client.props.observer().wait_limit().is_some();
+        if has_limit && !gaps.is_empty() && !source.reading.extent.has_end() {
+            self.has_explained_emptiness = true;
+            return Err(End::Done);
+        }
+
         if partitions.lacks_records_since_time() && gaps.is_empty() && partitions.open_transactions().is_none() {
             self.explain_emptiness(no_records::because_of_time(range))
                 .map_err(End::Fatal)?;
@@ -442,7 +491,7 @@ impl<'a> Session<'a> {
     ) -> Result<(Vec<Span>, Vec<Gap>), End> {
         let found = committed::spans(range, partitions, group).await.map_err(failed)?;
 
-        if !found.without_commit.is_empty() && self.key_search != KeySearch::Widened {
+        if !found.without_commit.is_empty() {
             let place = if found.resets_to_latest { "end" } else { "oldest record" };
             let listed = wording::list("partition", &found.without_commit);
 
@@ -461,11 +510,10 @@ impl<'a> Session<'a> {
         times: Times,
         follows: bool,
     ) -> Result<Consumer, End> {
-        let (mut partitions, mut spans) = self.find_spans(topics, Range { times, ..Range::ALL }).await?;
+        let (partitions, mut spans) = self.find_spans(topics, Range { times, ..Range::ALL }).await?;
         if follows || count == 0 {
             self.note(partitions.open_transactions())?;
         } else {
-            self.narrow_to_key(&mut partitions, &mut spans).await;
             self.extend_past_transactions(&partitions, &mut spans).await?;
         }
 
@@ -555,6 +603,10 @@ impl<'a> Session<'a> {
         let is_saved = self.ui.out_file().is_ok_and(|file| file.is_some());
         let progress = self.ui.progress_if(is_saved, Work::Items("records", self.max));
 
+        if let Some(limit) = self.source.client.props.observer().wait_limit() {
+            consumer.give_up_stalls_after(limit);
+        }
+
         let delivery = Delivery::new(&self.source.client.props);
         let mut last = Instant::now();
         let times = match self.source.reading.extent {
@@ -569,7 +621,10 @@ impl<'a> Session<'a> {
             }
 
             progress.set(self.read);
-            let give_up = self.timeout(consumer).map(|t| last + t);
+            let give_up = match &self.catch_up {
+                Some(catch_up) => Some(catch_up.next_check(consumer)),
+                None => self.timeout(consumer).map(|t| last + t),
+            };
             let event = tokio::select! {
                 biased;
                 signal = &mut stopped => return End::Fatal(signal),
@@ -581,7 +636,13 @@ impl<'a> Session<'a> {
                 },
             };
             let handled = match event {
-                None => return self.time_out(consumer),
+                None => {
+                    self.end = tokio::select! {
+                        end = self.time_out(consumer) => end,
+                        signal = &mut stopped => Some(End::Fatal(signal)),
+                    };
+                    Ok(())
+                }
                 Some(Ok(Event::End)) => break,
                 Some(Ok(Event::Gap(gap))) => {
                     self.end = self.report(&gap).err().map(End::Fatal);
@@ -612,8 +673,12 @@ impl<'a> Session<'a> {
 
                     chunk.keep_times(times);
                     let delivered = delivery.deliver(consumer, &chunk, self);
+                    if !self.held_positions.is_empty() && self.may_commit() {
+                        self.held_positions.release(consumer);
+                    }
                     if !chunk.is_empty() {
                         last = Instant::now();
+                        self.catch_up = None;
                     }
                     delivered
                 }
@@ -621,7 +686,10 @@ impl<'a> Session<'a> {
             };
             match (self.end.take(), handled) {
                 (Some(end), _) => return end,
-                (None, Err(e)) => return terminate(self.ui, &e),
+                (None, Err(e)) => {
+                    self.has_given_up = e.is_retriable() || e.is_other_cluster();
+                    return terminate(self.ui, &e);
+                }
                 (None, Ok(())) => {}
             }
         }
@@ -649,7 +717,8 @@ impl<'a> Session<'a> {
 
     async fn assign(&mut self, consumer: &Consumer, assignments: &[Assignment]) -> CliResult {
         self.assigned = assignments.iter().map(|assigned| assigned.partition.clone()).collect();
-        self.first_offsets.keep(assignments);
+        self.held_positions.forget_all();
+        self.catch_up = None;
 
         // After a rebalance, the commits may be this member's own.
         if self.read == 0 {
@@ -676,9 +745,6 @@ impl<'a> Session<'a> {
     fn admit(&mut self, chunk: &mut Chunk) -> bool {
         let is_wanted = self.backlog.as_mut().is_none_or(|backlog| backlog.admit(chunk));
 
-        if is_wanted {
-            self.first_offsets.note(chunk);
-        }
         if let Some(unread) = &self.unread
             && is_wanted
         {
@@ -697,43 +763,6 @@ impl<'a> Session<'a> {
         let others = backlog.of_others();
         let note = (others > 0).then(|| format!("{} left to other members of the group", count(others, "partition")));
         Some(self.note(note).err().unwrap_or(End::Done))
-    }
-
-    fn lacks_assignment(&self, consumer: &Consumer) -> bool {
-        self.source.reading.behavior.awaits_assignment && consumer.is_member() && self.assigned.is_empty()
-    }
-
-    fn timeout(&self, consumer: &Consumer) -> Option<Duration> {
-        let timeout = self
-            .source
-            .reading
-            .timeout
-            .or(self.backlog.as_ref().map(|_| BACKLOG_TIMEOUT))?;
-
-        Some(if self.lacks_assignment(consumer) {
-            timeout.max(self.source.leader_timeouts.silent)
-        } else {
-            timeout
-        })
-    }
-
-    fn time_out(&mut self, consumer: &mut Consumer) -> End {
-        // A pattern may match no topic.
-        if self.lacks_assignment(consumer) && !consumer.topics().is_empty() {
-            return End::Fatal(CliError::failed(
-                "the group has assigned no partitions in time: it is still rebalancing, or other members have them all; \
-                 --wait 60s waits longer",
-            ));
-        }
-        if let Some(backlog) = self.backlog.take() {
-            self.incomplete.extend(backlog.left);
-            self.lacks_only_deleted = false;
-            return End::TimedOut;
-        }
-
-        let gaps = consumer.give_up("no record came within --timeout-ms");
-        let reported = gaps.iter().try_for_each(|gap| self.report(gap));
-        reported.map_or_else(End::Fatal, |()| timed_out(self.ui))
     }
 
     fn records_left(&self) -> u64 {
@@ -841,6 +870,17 @@ impl Sink for Session<'_> {
         is_flushed
     }
 
+    fn holds_position(&mut self, partition: &TopicPartition, offset: i64) -> bool {
+        let is_held = !self.may_commit();
+
+        if is_held {
+            self.held_positions.hold(partition, offset);
+        } else {
+            self.held_positions.forget(partition);
+        }
+        is_held
+    }
+
     fn skips(&self, record: &Record<'_>) -> bool {
         self.raw_key().is_some_and(|key| !key.matches(&record.received))
     }
@@ -898,15 +938,4 @@ async fn idle_until(ui: &mut Ui, at: Option<Instant>) -> CliResult {
         None => std::future::pending().await,
     }
     Ok(())
-}
-
-fn timed_out(ui: &mut Ui) -> End {
-    let exception = ui.worded(
-        "org.apache.kafka.common.errors.TimeoutException: null",
-        "no more records within --timeout-ms",
-    );
-    match log_exception(ui, TERMINATING, exception) {
-        Ok(()) => End::TimedOut,
-        Err(e) => End::Fatal(e),
-    }
 }

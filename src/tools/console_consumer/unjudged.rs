@@ -1,34 +1,38 @@
-//! Keeps a group from committing records that a filter has skipped without judging any.
+//! Keeps a group from committing records for as long as the key, a filter or `--jq` could judge none of them.
 
 use std::collections::HashMap;
 
-use kt_client::consumer::{Assignment, Chunk, Consumer};
+use kt_client::consumer::Consumer;
 use kt_formats::TopicPartition;
 
-/// Where a member has begun to read each of its partitions.
+/// The positions that a member has reached, but may not commit yet.
 #[derive(Debug, Default)]
-pub(super) struct FirstOffsets(HashMap<TopicPartition, i64>);
+pub(super) struct HeldPositions(HashMap<TopicPartition, i64>);
 
-impl FirstOffsets {
-    pub fn note(&mut self, chunk: &Chunk) {
-        if !self.0.contains_key(chunk.partition()) {
-            self.0.insert(chunk.partition().clone(), chunk.offsets().start);
-        }
+impl HeldPositions {
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
     }
 
-    /// The positions in other partitions belong to other members now.
-    pub fn keep(&mut self, assignments: &[Assignment]) {
-        if !assignments.is_empty() {
-            self.0
-                .retain(|partition, _| assignments.iter().any(|assigned| assigned.partition == *partition));
-        }
+    pub fn hold(&mut self, partition: &TopicPartition, offset: i64) {
+        self.0.insert(partition.clone(), offset);
     }
 
-    pub fn rewind(&self, consumer: &Consumer) {
+    /// For a partition whose position has moved on.
+    pub fn forget(&mut self, partition: &TopicPartition) {
+        self.0.remove(partition);
+    }
+
+    /// After a rebalance, the member reads its partitions again from the positions that it has not held.
+    pub fn forget_all(&mut self) {
+        self.0.clear();
+    }
+
+    pub fn release(&mut self, consumer: &Consumer) {
         let Some(turn) = consumer.turn() else { return };
 
-        for (partition, offset) in &self.0 {
-            turn.set_position(partition, *offset);
+        for (partition, offset) in self.0.drain() {
+            turn.set_position(&partition, offset);
         }
     }
 }

@@ -1,9 +1,6 @@
 //! `kt consume --key` and `--latest`.
 
-use kt_formats::wire::api::ApiKey::Fetch;
-
 use super::with_registry;
-use crate::support::network::Network;
 use crate::support::user::User;
 
 /// Writes lines such as `key:value` to topic `t`. A key alone is a tombstone.
@@ -105,48 +102,30 @@ fn a_key_that_is_not_text_needs_its_format() {
 }
 
 #[test]
-fn a_large_topic_is_read_whole_only_if_the_place_of_the_key_is_in_doubt() {
-    let (user, _broker) = User::with_broker("--topic t:8");
-    let fill = "seq 30000 | sed 's/.*/k&:v/' | kt produce t -K : -X batch.size=4000";
-    user.succeed(fill);
-    for partition in [0, 1] {
-        write(&user, partition, &format!("stray{partition}:v"));
-    }
-    user.succeed(fill);
-
-    // Each Fetch response has one batch, so that their number tells how much is read.
-    let fetches = |selection: &str| {
-        let network = Network::to(&user.servers);
-        let options = format!("-X fetch.max.bytes=1 --map {}", network.map);
-
-        assert_eq!(user.succeed(&format!("kt consume t {selection} {options}")), "v\nv\n");
-        network.count(Fetch)
-    };
-    // The partition of this key has no stray.
-    assert!(fetches("--key k8") * 2 < fetches("--filter key=k8"));
-
-    for key in ["stray0", "stray1"] {
-        assert_eq!(user.succeed(&format!("kt consume t --key {key}")), "v\n");
-    }
-
-    // Neither end of a partition shows this backfill.
-    user.succeed("kt topics create mixed --partitions 4");
+fn a_key_is_found_in_every_partition_of_a_large_topic() {
+    let (user, _broker) = User::with_broker("--topic t:4");
     user.succeed(
-        "seq -f 'a%g:old' 40000 | kt produce mixed -K : &&
-         seq -f 'a%g:new' 100 | kt produce mixed -K : -X partitioner=consistent &&
-         seq -f 'b%g:x' 20000 | kt produce mixed -K :",
+        "seq -f 'a%g:old' 30000 | kt produce t -K : &&
+         echo a1:new | kt produce t -K : -p $((($(kt consume t --key a1 -f %p) + 1) % 4)) &&
+         seq -f 'b%g:x' 30000 | kt produce t -K :",
     );
-    for key in ["a1", "a2", "a3"] {
-        assert_eq!(
-            user.succeed(&format!("kt consume mixed --key {key} | sort")),
-            "new\nold\n"
-        );
-        assert_eq!(user.succeed(&format!("kt consume mixed --key {key} --latest")), "new\n");
-    }
 
-    user.succeed("kt topics alter t --partitions 11 && seq 2000 | sed 's/.*/k&:w/' | kt produce t -K :");
-    for key in ["k7", "k8"] {
-        assert_eq!(user.rows(&format!("kt consume t --key {key}")).len(), 3);
-        assert_eq!(user.succeed(&format!("kt consume t --key {key} --latest")), "w\n");
-    }
+    assert_eq!(user.succeed("kt consume t --key a1 | sort"), "new\nold\n");
+    assert_eq!(user.succeed("kt consume t --key a1 --last 1"), "new\n");
+}
+
+#[test]
+fn a_key_that_is_compacted_during_the_read_keeps_its_current_value() {
+    let (user, _broker) = User::with_broker("--topic t:1:cleanup.policy=compact");
+    write(&user, 0, "milk:1 tea:1 wine:1");
+
+    user.succeed("kt broker-ctl hold request Fetch client=reader");
+    let mut reader = user.start("kt consume t --latest -K : -X client.id=reader");
+    user.succeed("kt broker-ctl wait held Fetch");
+
+    write(&user, 0, "tea:2");
+    user.succeed("kt broker-ctl compact t && kt broker-ctl release");
+
+    let (exit, printed) = reader.finish();
+    assert_eq!((exit, printed.trim()), (0, "milk:1\ntea:2\nwine:1"));
 }

@@ -24,6 +24,7 @@ mod serializers;
 mod short_forms;
 mod targets;
 mod two_producers;
+mod unjudged;
 mod wide_topic;
 
 use std::fs::File;

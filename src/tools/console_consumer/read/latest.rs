@@ -1,61 +1,15 @@
-//! Reads by key: only the partition of `--key`, and the current values of `--latest`.
+//! Prints the current value of each key, for `--latest`.
 
 use kt_frame::CliError;
 use kt_frame::ui::count;
-use kt_ops::records::key::RawKey;
 use kt_ops::records::latest::{self, Query, Values};
 use kt_ops::records::open_transactions::Hidden;
-use kt_ops::records::{OwnedRecord, Partitions, Range, Sink, Span, Taken, Times, Topics};
+use kt_ops::records::{OwnedRecord, Range, Sink, Taken, Times, Topics};
 
 use super::{End, Session, end_spans_at, failed};
 
-/// Which partitions are searched for `--key`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum KeySearch {
-    NotNarrowed,
-    /// Only the one where the topic's partitioner puts the key.
-    Narrowed,
-    /// The others, after that one has raised doubts.
-    Widened,
-}
-
-impl<'a> Session<'a> {
-    pub(super) fn raw_key(&self) -> Option<&'a RawKey> {
-        self.source.reading.key.as_ref()?.raw()
-    }
-
-    /// Only for a read that ends, because later records may go to any partition.
-    pub(super) async fn narrow_to_key(&mut self, partitions: &mut Partitions, spans: &mut Vec<Span>) {
-        let Some(key) = self.raw_key() else { return };
-
-        if self.key_search == KeySearch::Widened {
-            return key.keep_dropped(partitions, spans);
-        }
-
-        let has_whole_topics = self.source.reading.partitions.is_empty() && self.incomplete.is_empty();
-        if !has_whole_topics {
-            return;
-        }
-
-        let narrowing = key.narrow(partitions, spans);
-        if self.ui.waiting("looking for the key's partition", narrowing).await {
-            self.key_search = KeySearch::Narrowed;
-        }
-    }
-
-    /// Returns whether the other partitions must be read too.
-    pub(super) fn widen_key_search(&mut self) -> bool {
-        let is_in_doubt = self.raw_key().is_some_and(RawKey::may_be_elsewhere);
-        if self.key_search != KeySearch::Narrowed || !is_in_doubt || self.is_complete() {
-            return false;
-        }
-
-        self.key_search = KeySearch::Widened;
-        true
-    }
-
-    /// Prints nothing unless the whole range can be read, because an unread record may replace any value. For the
-    /// same reason it reads all partitions, also for one key.
+impl Session<'_> {
+    /// Prints nothing unless the whole range can be read, because an unread record may replace any value.
     pub(super) async fn print_latest(
         &mut self,
         topics: &[Topics],
