@@ -7,6 +7,7 @@ mod options;
 mod scripts;
 mod sick;
 mod signals;
+mod waits;
 
 use std::process::Command;
 use std::sync::LazyLock;

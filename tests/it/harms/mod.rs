@@ -6,6 +6,7 @@ mod groups;
 mod load;
 mod plans;
 mod readers;
+mod repeated_jobs;
 mod services;
 mod writers;
 
