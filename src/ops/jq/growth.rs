@@ -28,9 +28,10 @@ pub(super) fn limited(code: &str, tree: &Node) -> Option<String> {
         );
     }
 
-    // Without a loop, a list has no more items than the input.
-    for node in syntax::nodes(tree).filter(|_| super::may_not_end(code)) {
-        if let NodeKind::Array(Some(_)) = node.kind {
+    // Without a loop, no number in the input decides how long a list gets.
+    let has_loop = super::may_not_end(code);
+    for node in syntax::nodes(tree) {
+        if has_loop && matches!(node.kind, NodeKind::Array(Some(_))) {
             let count = format!(") as $_kt_item (0; . + 1; if . > {MAX_ITEMS} then {too_long} else $_kt_item end)");
 
             insertions.insert(node.loc.start + 1, "foreach (".to_owned());

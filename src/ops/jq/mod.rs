@@ -21,6 +21,7 @@ pub use self::json::{Json, Nesting};
 use self::machine::Machine;
 pub use self::query::{Applied, Query};
 use self::reads::Reads;
+pub use self::syntax::NamedFields;
 
 /// An error may quote a value, which can be a whole topic.
 const MAX_ERROR_CHARS: usize = 400;

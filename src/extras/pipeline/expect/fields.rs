@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kt_ops::harm::{Harm, HarmId};
+use kt_ops::jq::NamedFields;
 use kt_ops::records::path::{Part, Path, Step};
 use kt_ops::records::{Filter, Received};
 use kt_ops::spelling::near_miss_of;
@@ -157,7 +158,12 @@ fn names_in(filter: &Filter) -> (Kind, Vec<String>) {
         return (Kind::Header, vec![header.to_owned()]);
     }
     if filter.has_code() {
-        return (Kind::Field, names_in_code(filter.text()));
+        // A plain condition may have a path in jq's language, after `key` or `value`.
+        let code = match field.strip_prefix("value").or(field.strip_prefix("key")) {
+            Some(path) => format!(".{}", path.trim_start_matches('.')),
+            None => filter.text().to_owned(),
+        };
+        return (Kind::Field, NamedFields::of(&code).all);
     }
 
     let names = field.parse().map(|path| names_of(&path));
@@ -194,18 +200,5 @@ fn paths_in(filter: &Filter) -> Vec<Path> {
     words
         .filter(|word| word.starts_with('.'))
         .filter_map(|word| word.parse().ok())
-        .collect()
-}
-
-/// The words of jq code that follow a dot, outside of its strings.
-fn names_in_code(code: &str) -> Vec<String> {
-    let code = code.replace("\\\\", "").replace("\\\"", "");
-    let outside_strings = code.split('"').step_by(2);
-
-    outside_strings
-        .flat_map(|part| part.split('.').skip(1))
-        .filter_map(|after_dot| after_dot.split(|c: char| !c.is_alphanumeric() && c != '_').next())
-        .filter(|name| name.starts_with(|c: char| !c.is_numeric()))
-        .map(str::to_owned)
         .collect()
 }

@@ -225,7 +225,15 @@ impl Judge {
     }
 
     pub(super) fn check_field_names(&self) -> Result {
-        match self.tally.field_names.mistake() {
+        // An absent field is what `--none` and `=null` expect. It is no reason for a record to meet `!=`.
+        let blind = self.tally.filters.iter().filter(|filter| filter.has_accepted_blindly());
+
+        match self
+            .tally
+            .field_names
+            .mistake()
+            .or_else(|| Filter::unmatched_field(blind))
+        {
             Some(harm) => Ok(self.tally.wanted.consent.permit(harm)?),
             None => Ok(()),
         }

@@ -25,6 +25,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize};
 
 use fancy_regex::Regex;
 use kt_formats::check::Truth;
+use serde_json::Value;
 
 use self::sieve::Prefilter;
 use self::unknown::Outcome;
@@ -32,7 +33,7 @@ pub use self::unknown::Reason;
 use super::Received;
 use super::path::{Part, Path, Step};
 use crate::harm::{Harm, HarmId};
-use crate::jq::{Jq, Json};
+use crate::jq::{Jq, Json, NamedFields};
 use crate::words::count;
 
 /// A condition that a record must meet.
@@ -40,6 +41,9 @@ use crate::words::count;
 pub struct Filter {
     text: String,
     condition: Condition,
+    /// For a condition in jq that does not simply begin with its field: the names that it may be about. A record that
+    /// has one of them, at any depth, counts as having the field.
+    loose_names: Vec<String>,
     /// Whether any record has been tested, and whether any had the field. See [`Filter::unseen_fields`].
     was_tried: AtomicBool,
     has_seen_field: AtomicBool,
@@ -186,6 +190,34 @@ impl Field {
     }
 }
 
+impl Condition {
+    fn loose_names(&self, text: &str) -> Vec<String> {
+        let Test::Jq(_) = self.test else { return Vec::new() };
+        let named = NamedFields::of(text);
+
+        let begins_with_field = match &self.field {
+            Field::Inside(_, fields) => {
+                matches!(fields.steps.last(), Some(Step::Field(name)) if named.last.contains(name))
+            }
+            Field::Whole(_) | Field::Header(_) => false,
+        };
+        if begins_with_field && !named.has_alternatives {
+            return Vec::new();
+        }
+        named.last
+    }
+}
+
+fn has_any_name(json: &Value, names: &[String]) -> bool {
+    match json {
+        Value::Object(fields) => fields
+            .iter()
+            .any(|(name, field)| names.contains(name) || has_any_name(field, names)),
+        Value::Array(items) => items.iter().any(|item| has_any_name(item, names)),
+        _ => false,
+    }
+}
+
 impl Filter {
     /// Parses a condition such as `key=a`, `value!=b`, `header.NAME~regex`, `value.items[].price>=10` or
     /// `.total > 10 and .paid`.
@@ -193,9 +225,12 @@ impl Filter {
     /// # Errors
     /// Says what is wrong with it.
     pub fn parse(text: &str) -> Result<Self, String> {
+        let condition = parse::condition(text).map_err(|why| format!("filter '{text}': {why}"))?;
+
         Ok(Self {
             text: text.to_owned(),
-            condition: parse::condition(text).map_err(|why| format!("filter '{text}': {why}"))?,
+            loose_names: condition.loose_names(text),
+            condition,
             was_tried: AtomicBool::new(false),
             has_seen_field: AtomicBool::new(false),
             has_accepted: AtomicBool::new(false),
@@ -240,8 +275,8 @@ impl Filter {
 
     /// The harm of writing or committing by a filter whose field was in none of the records so far. If that field is
     /// mistyped, `!=` lets through what it should keep out, and `=` passes over what it should find.
-    pub fn unmatched_field(filters: &[Self]) -> Option<Harm> {
-        let filter = filters.iter().find(|filter| filter.is_unmatched())?;
+    pub fn unmatched_field<'a>(filters: impl IntoIterator<Item = &'a Self>) -> Option<Harm> {
+        let filter = filters.into_iter().find(|filter| filter.is_unmatched())?;
 
         Some(Harm::new(
             HarmId::UNMATCHED_GUARD,
@@ -256,10 +291,17 @@ impl Filter {
 
     /// Whether [`Self::unmatched_field`] can find no harm in this filter any more, whatever records follow.
     pub fn has_matched_field(&self) -> bool {
-        // A condition in jq may name several fields, and only the first is looked for.
+        // A condition in jq may reach its field in a way that is not looked for.
         let tells_records_apart = self.has_accepted.load(Relaxed) && self.has_rejected.load(Relaxed);
 
-        matches!(self.condition.field, Field::Whole(_)) || self.has_seen_field.load(Relaxed) || tells_records_apart
+        let names_no_field = matches!(self.condition.field, Field::Whole(_)) && self.loose_names.is_empty();
+
+        names_no_field || self.has_seen_field.load(Relaxed) || tells_records_apart
+    }
+
+    /// Whether a condition with `!=` or `!~` has accepted a record before any had its field.
+    pub fn has_accepted_blindly(&self) -> bool {
+        self.condition.is_negated && self.has_accepted.load(Relaxed)
     }
 
     fn is_unmatched(&self) -> bool {
@@ -305,12 +347,18 @@ impl Filter {
     /// Remembers whether any record has had the filter's field, for the note of [`Self::unseen_fields`].
     fn note_field_presence(&self, record: &Received<'_>) {
         // A tombstone does not show whether its topic's values have the field.
-        let is_telling = record.value.is_some() || !matches!(self.condition.field, Field::Inside(Part::Value, _));
+        let is_in_value = matches!(self.condition.field, Field::Inside(Part::Value, _)) || !self.loose_names.is_empty();
+        let is_telling = record.value.is_some() || !is_in_value;
 
         if is_telling && !self.has_seen_field.load(Relaxed) {
             self.was_tried.store(true, Relaxed);
 
-            let has_field = self.condition.field.is_in(record) || self.has_null_field(record);
+            let has_field = if self.loose_names.is_empty() {
+                self.condition.field.is_in(record) || self.has_null_field(record)
+            } else {
+                let json = serde_json::from_slice(record.value.unwrap_or_default());
+                json.is_ok_and(|json| has_any_name(&json, &self.loose_names))
+            };
             self.has_seen_field.fetch_or(has_field, Relaxed);
         }
     }
@@ -473,6 +521,7 @@ impl Filter {
 
     fn field_in_words(&self) -> String {
         match &self.condition.field {
+            _ if !self.loose_names.is_empty() => format!("JSON with the field {}", self.loose_names.join(" or ")),
             Field::Whole(Part::Key) => "a key".to_owned(),
             Field::Whole(Part::Value) => "a value".to_owned(),
             Field::Inside(..) => format!("JSON with the field {}", self.condition.name),
