@@ -137,7 +137,16 @@ impl Clients {
             return Err(failed(&e));
         }
         self.producer.send(record, 0);
-        match self.reports.recv().await {
+        let limit = self.props.observer().wait_limit().unwrap_or(Duration::MAX);
+        let Ok(report) = tokio::time::timeout(limit, self.reports.recv()).await else {
+            self.producer.backlog().discard();
+
+            let seconds = limit.as_secs();
+            return Err(Error::failed(format!(
+                "the cluster has acknowledged no record for {seconds} s"
+            )));
+        };
+        match report {
             Some(report) => report.result.map_err(|e| failed(&e))?,
             None => return Err(Error::failed("the producer stopped unexpectedly")),
         };

@@ -108,6 +108,14 @@ pub struct Admin {
     attachment: Option<Arc<dyn Any + Send + Sync>>,
 }
 
+/// The limit that the command sets for all calls. The observer's listener has the same one, and gets a moment to explain
+/// why a cluster cannot be reached.
+fn longest_call(router: &Router) -> Option<Duration> {
+    const TIME_TO_EXPLAIN: Duration = Duration::from_millis(500);
+
+    Some(router.observer().wait_limit()? + TIME_TO_EXPLAIN)
+}
+
 impl Admin {
     /// Reads the configuration and resolves the bootstrap servers. As in Kafka, this does not connect, so an
     /// unreachable cluster fails the first call. The exception is an [`Observer`] with a listener: then this returns
@@ -149,12 +157,8 @@ impl Admin {
     }
 
     fn new(router: Router) -> Admin {
-        // The observer's listener has the same limit, and knows better why a cluster cannot be reached.
-        const TIME_TO_EXPLAIN: Duration = Duration::from_millis(500);
-        let wait_limit = router.observer().wait_limit();
-
         Admin {
-            timeout: wait_limit.map_or(router.config().api_timeout, |limit| limit + TIME_TO_EXPLAIN),
+            timeout: longest_call(&router).unwrap_or(router.config().api_timeout),
             router,
             unknown_topic_limit: None,
             leader_max_age: cache::RECENT,
@@ -168,7 +172,7 @@ impl Admin {
     #[must_use]
     pub fn with_timeout(&self, timeout: Duration) -> Admin {
         Admin {
-            timeout,
+            timeout: timeout.min(longest_call(&self.router).unwrap_or(timeout)),
             ..self.clone()
         }
     }

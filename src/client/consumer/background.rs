@@ -55,7 +55,8 @@ pub(super) type Subscriber = Box<dyn Fn(&[Arc<str>]) -> Result<(), ApiError> + S
 pub(crate) struct Shared {
     pub(super) settings: Settings,
     pub(super) statistics: Mutex<FetchStatistics>,
-    /// How long the fetches of a partition may fail. `None` retries them for ever.
+    /// How long the fetches of a partition may fail. The rest of a range is then a gap, and any other consumer returns an
+    /// error. `None` retries them for ever.
     pub(super) stall_limit: Mutex<Option<Duration>>,
     pub(super) runtime: Handle,
     pub(super) subscriber: OnceLock<Subscriber>,
@@ -86,10 +87,11 @@ impl Background {
         let thread = RuntimeThread::start("kt-fetch")?;
         let (sender, messages) = mpsc::unbounded_channel();
         settings.connect = settings.connect.inside_client();
+        let stall_limit = settings.connect.props.observer().wait_limit();
         let shared = Arc::new(Shared {
             settings,
             statistics: Mutex::default(),
-            stall_limit: Mutex::default(),
+            stall_limit: Mutex::new(stall_limit),
             runtime: thread.handle.clone(),
             subscriber: OnceLock::new(),
             pattern,

@@ -149,15 +149,9 @@ impl Consumer {
             state: EndCheckState::NotStarted,
             idle_timer,
         });
-        consumer.give_up_stalls_after(leader_timeout);
+        *consumer.background.shared.stall_limit.lock() = Some(leader_timeout);
         consumer.start_reading(assignments);
         Ok(consumer)
-    }
-
-    /// Limits how long the fetches of a partition may fail. The rest of a range is then a [`Gap`], and any other consumer
-    /// returns an error.
-    pub fn give_up_stalls_after(&self, limit: Duration) {
-        *self.background.shared.stall_limit.lock() = Some(limit);
     }
 
     pub(super) fn new(background: Background, coverage: Coverage) -> Self {

@@ -115,7 +115,7 @@ impl Tunnel {
             local: local::replace(fd, resolved)?,
             resolved,
             address,
-            hand_over: Some(hand_over).filter(|_| self.may_hand_over),
+            hand_over: self.may_hand_over.then_some(hand_over),
         };
 
         let requests = self.requests.as_ref().ok_or(io::ErrorKind::NotConnected)?;

@@ -11,7 +11,7 @@
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 use tokio::sync::mpsc;
@@ -75,6 +75,8 @@ pub(crate) struct ObserverState {
     has_met_other_cluster: AtomicBool,
     /// See [`Observer::limit_waits`].
     wait_limit: Mutex<Option<Duration>>,
+    /// When the latest pause ends that a broker has imposed for a quota.
+    throttled_until: Mutex<Option<Instant>>,
     /// The topics that the first Metadata request should also fetch.
     pub prefetch: Mutex<Option<Prefetch>>,
     /// The first server that rejected the credentials before any node had responded.
@@ -155,6 +157,22 @@ impl Observer {
         let limit = (*self.0.wait_limit.lock())?;
 
         Some(limit.max(MIN_WAIT_LIMIT + self.time_to_connect()))
+    }
+
+    /// Notes the `throttle_time_ms` of a response.
+    pub(crate) fn note_throttling(&self, time_ms: i32) {
+        if time_ms > 0 {
+            let end = Instant::now() + Duration::from_millis(time_ms.unsigned_abs().into());
+            let mut latest = self.0.throttled_until.lock();
+
+            *latest = latest.max(Some(end));
+        }
+    }
+
+    /// Until then, a broker is silent on purpose, so the time does not count against [`Self::wait_limit`].
+    #[doc(hidden)]
+    pub fn throttled_until(&self) -> Option<Instant> {
+        *self.0.throttled_until.lock()
     }
 
     /// Makes the client's first metadata request also fetch what `prefetch` names.

@@ -62,11 +62,16 @@ impl StallTimer {
         }
     }
 
+    /// The time until `end` does not count, because a broker throttles the producer.
+    pub fn pause_until(&mut self, end: Instant) {
+        self.last_progress = self.last_progress.max(end);
+    }
+
     /// Takes the current counts, and returns how long the producer has been stalled.
     pub fn update(&mut self, acknowledged: u64, waiting_records: usize) -> Duration {
         if acknowledged != self.acknowledged || waiting_records == 0 {
             self.acknowledged = acknowledged;
-            self.last_progress = Instant::now();
+            self.pause_until(Instant::now());
         }
 
         self.last_progress.elapsed()

@@ -240,13 +240,14 @@ pub fn plain(text: &str) -> String {
 
 /// What Java's `toString` leaves in Kafka's messages: how it begins, how it ends, and what takes its place. `{}` stands
 /// for the text between.
-const JAVA_OBJECTS: [(&str, &str, &str); 13] = [
+const JAVA_OBJECTS: [(&str, &str, &str); 14] = [
     (
         "Call(callName=",
         ", deadlineMs=",
         "the cluster has not completed {} in time, deadlineMs=",
     ),
     (", deadlineMs=", " attempt(s)", ""),
+    ("(api=", ")", ""),
     (
         "Timed out waiting for a node assignment. Call: ",
         "",

@@ -69,6 +69,8 @@ pub(crate) struct Running {
     acknowledged: u64,
     last_progress: Instant,
     stall_timer: StallTimer,
+    /// For how long the brokers had throttled the producers at the last tick, in all.
+    throttled_ms: f64,
     longest_pause: Duration,
     has_given_up: bool,
 }
@@ -127,6 +129,7 @@ impl Load {
             acknowledged: 0,
             last_progress: started,
             stall_timer: StallTimer::start(),
+            throttled_ms: 0.0,
             longest_pause: Duration::ZERO,
             has_given_up: false,
         };
@@ -241,6 +244,17 @@ impl Running {
             return;
         };
 
+        let throttled_ms: f64 = self
+            .producers
+            .iter()
+            .map(|producer| producer.obstacles().throttle_ms)
+            .sum();
+        let new_ms = throttled_ms - std::mem::replace(&mut self.throttled_ms, throttled_ms);
+        if new_ms > 0.0 {
+            self.stall_timer
+                .pause_until(Instant::now() + Duration::from_millis(new_ms as u64));
+        }
+
         let waiting = self.producers.iter().map(|producer| producer.backlog().records());
         let stalled = self.stall_timer.update(acknowledged, waiting.sum());
 
@@ -269,6 +283,12 @@ impl Running {
         exits.sort_by_key(|exit| exit.index);
 
         if let Some(error) = exits.iter().find_map(|exit| exit.result.clone().err()) {
+            if self.has_given_up {
+                return Err(Error::failed(format!(
+                    "the cluster has acknowledged {} records, but their last transaction may not be committed",
+                    self.acknowledged
+                )));
+            }
             return Err(error.into());
         }
         if exits.len() < self.producers.len() {

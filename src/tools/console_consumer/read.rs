@@ -603,10 +603,6 @@ impl<'a> Session<'a> {
         let is_saved = self.ui.out_file().is_ok_and(|file| file.is_some());
         let progress = self.ui.progress_if(is_saved, Work::Items("records", self.max));
 
-        if let Some(limit) = self.source.client.props.observer().wait_limit() {
-            consumer.give_up_stalls_after(limit);
-        }
-
         let delivery = Delivery::new(&self.source.client.props);
         let mut last = Instant::now();
         let times = match self.source.reading.extent {

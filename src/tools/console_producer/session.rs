@@ -108,6 +108,12 @@ impl Session<'_> {
         let slow_end = explain_slow_end(signal.clone(), self.sender.producer.backlog());
         let sent = async {
             let stop = self.send_all(ui, blocks, progress, prompts, &mut signal).await?;
+            if let Some(watch) = &stall_watch
+                && self.is_atomic()
+            {
+                watch.expect_end_of_transaction();
+            }
+
             self.finish(ui, stop.is_none()).await?;
             CliResult::Ok(stop)
         };
@@ -126,7 +132,9 @@ impl Session<'_> {
         }
 
         let mut shortfall = None;
-        if let Some(arrivals) = arrivals {
+        if let Some(arrivals) = arrivals
+            && !shutdown::has_given_up()
+        {
             shortfall = arrivals.wait_for(self.sender.producer.acknowledged()()).await;
         }
 
@@ -188,14 +196,8 @@ impl Session<'_> {
             Delivery::SaveFailedLines { unreachable, .. } => AfterGivingUp::Notify(unreachable.clone()),
             Delivery::Independent | Delivery::Atomic => AfterGivingUp::Exit,
         };
-        let producer = &self.sender.producer;
 
-        Ok(Some(StallWatch::start(
-            self.props,
-            producer.backlog(),
-            producer.acknowledged(),
-            after,
-        )?))
+        Ok(Some(StallWatch::start(self.props, &self.sender.producer, after)?))
     }
 
     /// Waits until each record that was sent has its outcome.
@@ -233,6 +235,7 @@ impl Session<'_> {
         let sent = self.sender.sent.clone();
         let acknowledged = self.sender.producer.acknowledged();
         let is_atomic = self.is_atomic();
+        let expects_acks = self.props.get("acks") != Some("0");
 
         move || {
             let acknowledged = acknowledged();
@@ -241,7 +244,11 @@ impl Session<'_> {
             }
 
             let sent = sent.load(Ordering::Relaxed).max(acknowledged);
-            format!("the cluster has acknowledged {acknowledged} of {sent} records")
+            if expects_acks {
+                format!("the cluster has acknowledged {acknowledged} of {sent} records")
+            } else {
+                format!("{acknowledged} of {sent} records were sent; with acks=0, it is unknown which have arrived")
+            }
         }
     }
 

@@ -15,6 +15,7 @@ const NAMINGS: &[&str] = &[
     "no leader",
     "has not completed ",
     "has not responded",
+    "timed out",
 ];
 const COUNTS: &[&str] = &[
     "the cluster has acknowledged ",
@@ -37,6 +38,7 @@ const READERS: &[(&str, &str)] = &[
     ("consume t -g drain --stop-at-end", "Fetch"),
     ("produce t -k k1 --tombstone", "Fetch"),
     ("perf-test consumer t", "Fetch"),
+    ("perf-test e2e-latency t", "Fetch"),
 ];
 const PRODUCERS: &[(&str, &str)] = &[
     ("produce t --file lines", "Produce"),
@@ -138,4 +140,38 @@ fn a_member_ends_although_its_cluster_has_died_during_a_commit() {
 
     let (exit, said) = member.finish();
     expect_end("consume", exit, &said);
+}
+
+#[test]
+fn a_change_that_gets_no_response_ends() {
+    let (user, _broker) = User::with_broker("--topic t:1");
+    user.succeed(SETUP);
+    for api in ["EndTxn", "OffsetCommit", "IncrementalAlterConfigs"] {
+        user.succeed(&format!("kt broker-ctl hold request {api}"));
+    }
+
+    run_each(
+        &user,
+        &[
+            ("produce t --file lines --atomic", "EndTxn"),
+            ("groups reset g --topic t --to-latest --execute", "OffsetCommit"),
+            ("configs set t max.message.bytes=5000", "IncrementalAlterConfigs"),
+        ],
+    );
+}
+
+#[test]
+fn a_quota_is_no_outage() {
+    let (user, _broker) = User::with_broker("--topic t:1");
+    user.succeed("kt configs set --client slow producer_byte_rate=70000 consumer_byte_rate=70000");
+    let slow = "-X client.id=slow --wait 2s";
+
+    user.succeed(&format!(
+        "seq -f %01000g 1200 > lines && kt produce t --file lines {slow}"
+    ));
+
+    let read = user.succeed(&format!(
+        "kt console-consumer t --from-beginning --timeout-ms 500 {slow}"
+    ));
+    assert_eq!(read.lines().count(), 1200);
 }

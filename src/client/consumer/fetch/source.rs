@@ -220,6 +220,7 @@ impl BrokerFetcher {
 
     /// Starts or continues the warning about a quota if the response was throttled. Otherwise the warning ends.
     fn note_throttling(&mut self, response: &FetchResponse) {
+        self.context.admin.observer().note_throttling(response.throttle_time_ms);
         let earlier = self.throttle_warning.take();
 
         if response.throttle_time_ms > 0 {

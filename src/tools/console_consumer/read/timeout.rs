@@ -106,16 +106,24 @@ impl Session<'_> {
 
     /// Returns the partitions that may have unread records, or `None` if it is worth waiting for them.
     async fn find_unread(&mut self, consumer: &Consumer) -> Result<Option<Vec<Gap>>, End> {
-        if let Some(catch_up) = self.catch_up.take() {
+        let observer = self.source.client.props.observer();
+        let limit = self.source.leader_timeouts.silent + observer.time_to_connect();
+
+        if let Some(catch_up) = &mut self.catch_up {
             let all = catch_up.behind(consumer);
+            if all.is_empty() {
+                return Ok(Some(Vec::new()));
+            }
+
+            let after_throttling = observer.throttled_until().map(|end| Instant::from_std(end) + limit);
+            if let Some(deadline) = after_throttling.filter(|deadline| *deadline > catch_up.deadline) {
+                catch_up.deadline = deadline;
+                return Ok(None);
+            }
+
             let why = "it has more records, but its leader does not deliver them".to_owned();
-
-            return Ok(Some(Vec::from_iter(
-                (!all.is_empty()).then_some(Gap::Partitions { all, why }),
-            )));
+            return Ok(Some(vec![Gap::Partitions { all, why }]));
         }
-
-        let limit = self.source.leader_timeouts.silent + self.source.client.props.observer().time_to_connect();
 
         // Only the cluster can tell that a pattern still matches no topic.
         if consumer.topics().is_empty() && !matches!(tokio::time::timeout(limit, consumer.refresh()).await, Ok(Ok(())))
