@@ -52,7 +52,7 @@ pub(crate) struct ConsumingArgs {
     topic: Vec<String>,
     #[command(flatten)]
     position: PositionArgs,
-    /// Only the records of this key, written as --key-format says. Reads only the key's partition if it can tell which.
+    /// Only the records of this key, written as --key-format says.
     #[arg(short, long, value_name = "KEY", allow_negative_numbers = true)]
     key: Option<String>,
     #[command(flatten)]

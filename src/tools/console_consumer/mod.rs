@@ -25,7 +25,6 @@ pub mod script;
 mod source;
 mod template;
 mod terminal;
-mod unjudged;
 mod unread;
 
 use std::io::ErrorKind;

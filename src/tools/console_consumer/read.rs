@@ -2,6 +2,7 @@
 
 mod latest;
 mod timeout;
+mod unjudged;
 
 use std::collections::HashSet;
 use std::io;
@@ -28,10 +29,10 @@ use kt_ops::records::{
 use tokio::time::Instant;
 
 use self::timeout::CatchUp;
+use self::unjudged::{Decoding, HeldPositions};
 use super::backlog::Backlog;
 use super::printer::{PrintError, Printer};
 use super::source::{self, Source};
-use super::unjudged::HeldPositions;
 use super::unread::{self, Reader, Unread};
 use super::{Extent, Start, no_records};
 
@@ -103,8 +104,9 @@ pub struct Session<'a> {
     backlog: Option<Backlog>,
     unread: Option<Arc<Unread>>,
     held_positions: HeldPositions,
-    /// Whether the user has accepted a filter whose field no record has.
-    accepts_unmatched_field: bool,
+    decoding: Decoding,
+    /// Whether the user lets the group commit records that nothing has judged.
+    accepts_unjudged: bool,
     /// Set from `--timeout-ms` until the next record.
     catch_up: Option<CatchUp>,
     /// The rest of a range, which is read after the records before its open transactions.
@@ -115,7 +117,8 @@ pub struct Session<'a> {
 impl<'a> Session<'a> {
     pub fn new(ui: &'a mut Ui, printer: &'a mut Printer, source: &'a Source) -> Self {
         Self {
-            accepts_unmatched_field: !ui.consent().checks(HarmId::UNMATCHED_GUARD),
+            decoding: Decoding::default(),
+            accepts_unjudged: !ui.consent().checks(HarmId::UNMATCHED_GUARD),
             ui,
             printer,
             source,
@@ -169,7 +172,7 @@ impl<'a> Session<'a> {
                 if is_deferred {
                     end = self.print_deferred(end);
                 }
-                end = self.settle_held_positions(&consumer, end);
+                end = self.settle_held_positions(&consumer, end).await;
                 end = self.give_back_unread(end).await;
                 self.leave_group(consumer, end)
             }
@@ -204,32 +207,6 @@ impl<'a> Session<'a> {
             "{held_back}; try again when it has ended, or see '{}'",
             self.ui.suggestion("transactions list")
         )))
-    }
-
-    /// Fails a run that would end with its positions held, unless the user lets it commit.
-    fn settle_held_positions(&mut self, consumer: &Consumer, end: End) -> End {
-        // `check_completeness` reports what could not be judged at all.
-        if self.held_positions.is_empty() || !matches!(end, End::Done | End::TimedOut) || self.ensure_judged().is_err()
-        {
-            return end;
-        }
-
-        if let Some(harm) = Filter::unmatched_field(&self.printer.selection.filters)
-            && let Err(refused) = self.ui.consent().permit(harm)
-        {
-            // Stderr may be closed.
-            let _ = self.ui.print_err("the group commits none of these records");
-            return End::Fatal(refused.into());
-        }
-
-        self.held_positions.release(consumer);
-        end
-    }
-
-    fn may_commit(&self) -> bool {
-        let has_fields = || Filter::unmatched_field(&self.printer.selection.filters).is_none();
-
-        self.ensure_judged().is_ok() && (self.accepts_unmatched_field || has_fields())
     }
 
     /// Fails if the key, a filter or `--jq` could not be applied to any record.
@@ -821,7 +798,11 @@ impl Sink for Session<'_> {
         if self.signal.as_ref().is_some_and(ShutdownSignal::is_requested) {
             return Taken::No;
         }
-        match self.printer.print(self.ui, record) {
+
+        let printed = self.printer.print(self.ui, record);
+        self.decoding.note(record, &printed);
+
+        match printed {
             Ok(false) => {}
             Ok(true) => {
                 self.read += 1;

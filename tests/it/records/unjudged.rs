@@ -20,6 +20,8 @@ fn a_mistyped_filter_copies_nothing() {
         "value.contry=FR",
         ".land != \"DE\"",
         "header.country!=DE",
+        r#".["contry"] != "DE""#,
+        r#"(if ."contry" == "DE" then false else true end)"#,
     ] {
         user.fail(
             &format!("kt copy t --to $KT_BOOTSTRAP_SERVER --rename copied --filter '{filter}'"),
@@ -27,6 +29,8 @@ fn a_mistyped_filter_copies_nothing() {
         );
     }
     assert_eq!(user.succeed("kt topics list"), "t\n");
+
+    user.succeed("kt copy t --to $KT_BOOTSTRAP_SERVER --rename either --filter '((.land // .country) != null)'");
 
     // A null shows that the name is right.
     user.succeed("kt copy t --to $KT_BOOTSTRAP_SERVER --rename open --filter value.closed=null");
@@ -50,6 +54,7 @@ fn a_group_commits_nothing_by_a_mistyped_filter_or_expression() {
         "--jq has failed on every record",
     );
     user.fail(&format!("{drain} --filter value.contry=FR"), "--accept unmatched-guard");
+    user.fail(&format!("{drain} --value-format long"), "no record could be decoded");
     assert_eq!(left_for(&user, "g"), 4);
 
     user.succeed(&format!("{drain} --filter value.contry=FR --accept unmatched-guard"));
@@ -77,4 +82,27 @@ fn a_record_that_needs_gigabytes_is_named_and_earlier_output_is_kept() {
     let done = user.run("kt consume t --jq '(.value | tonumber) as $id | null | .[$id] = 1 | length'");
     assert_eq!((done.exit, done.out().as_str()), (1, "2\n"));
     assert!(done.err().contains("at offset 1 of t-0"), "{}", done.err());
+}
+
+#[test]
+fn an_expectation_does_not_pass_by_a_field_that_no_record_has() {
+    let (user, _broker) = User::with_broker("--topic t:1");
+    user.succeed(CUSTOMERS);
+
+    user.fail("kt expect t --filter 'value.land!=DE'", "--accept unmatched-guard");
+    user.fail(
+        r#"kt expect t --count 0 --filter '."contry" == "DE"'"#,
+        "--accept unmatched-guard",
+    );
+    user.succeed("kt expect t --filter 'value.country!=DE' && kt expect t --none --filter 'value.error!=null'");
+}
+
+#[test]
+fn a_repeated_job_may_get_only_records_without_an_optional_field() {
+    let (user, _broker) = User::with_broker("--topic t:1");
+    let job = "kt consume t -g g --stop-at-end --filter value.vip=true";
+
+    user.succeed(&format!(r#"echo '{{"vip":true}}' | kt produce t && {job}"#));
+    user.succeed(&format!("echo {{}} | kt produce t && {job}"));
+    assert_eq!(left_for(&user, "g"), 0);
 }
