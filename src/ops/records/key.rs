@@ -19,6 +19,7 @@ pub struct RawKey {
     is_found: AtomicBool,
     has_seen_text: AtomicBool,
     has_seen_binary: AtomicBool,
+    has_seen_same_length: AtomicBool,
 }
 
 impl RawKey {
@@ -28,6 +29,7 @@ impl RawKey {
             is_found: AtomicBool::new(false),
             has_seen_text: AtomicBool::new(false),
             has_seen_binary: AtomicBool::new(false),
+            has_seen_same_length: AtomicBool::new(false),
         }
     }
 
@@ -39,6 +41,9 @@ impl RawKey {
             return true;
         }
 
+        if key.len() == self.bytes.len() && !self.has_seen_same_length.load(Relaxed) {
+            self.has_seen_same_length.store(true, Relaxed);
+        }
         if !self.has_seen_text.load(Relaxed) {
             if is_text(key) {
                 self.has_seen_text.store(true, Relaxed);
@@ -47,6 +52,13 @@ impl RawKey {
             }
         }
         false
+    }
+
+    /// Whether there were keys so far, and none had as many bytes as this one.
+    pub fn has_seen_only_other_lengths(&self) -> bool {
+        let has_seen_any = self.has_seen_text.load(Relaxed) || self.has_seen_binary.load(Relaxed);
+
+        has_seen_any && !self.is_found.load(Relaxed) && !self.has_seen_same_length.load(Relaxed)
     }
 
     /// Whether all keys so far were other ones, and none of them was text.

@@ -3,6 +3,7 @@
 use kt_frame::{CliError, CliResult};
 use kt_lines::format::Format;
 use kt_ops::records::Decoder;
+use kt_ops::records::decode::Primitive;
 use kt_ops::records::key::{DecodedKey, RawKey};
 
 use super::printer::{Formatter, Printing};
@@ -16,6 +17,8 @@ pub(crate) struct Key {
     raw: Option<RawKey>,
     /// Whether the user has said how keys are written.
     has_format: bool,
+    /// Whether that format is a number, whose keys all have the same length.
+    is_number: bool,
 }
 
 impl Key {
@@ -24,6 +27,7 @@ impl Key {
             text: text.to_owned(),
             raw: Some(RawKey::new(text.into())),
             has_format: false,
+            is_number: false,
         }
     }
 
@@ -55,6 +59,7 @@ impl Key {
                 .map_err(|why| CliError::usage(format!("--key '{}': {why}", self.text)))?;
 
             self.raw = Some(RawKey::new(bytes));
+            self.is_number = !matches!(primitive, Primitive::Hex | Primitive::Base64);
         }
         Ok(None)
     }
@@ -69,6 +74,13 @@ impl Key {
             return Err(CliError::failed(format!(
                 "these keys are not text, so it is unknown which is '{}'; add --key-format auto for keys with a \
                  schema, or int, long or hex",
+                self.text
+            )));
+        }
+
+        if self.is_number && self.raw().is_some_and(RawKey::has_seen_only_other_lengths) {
+            return Err(CliError::failed(format!(
+                "no key has the format of --key-format, so it is unknown which is '{}'; correct that option",
                 self.text
             )));
         }

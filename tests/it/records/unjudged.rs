@@ -54,6 +54,7 @@ fn a_group_commits_nothing_by_a_mistyped_filter_or_expression() {
         "--jq has failed on every record",
     );
     user.fail(&format!("{drain} --filter value.contry=FR"), "--accept unmatched-guard");
+    user.fail(&format!("{drain} --key 5 --key-format long"), "no key has the format");
     user.fail(&format!("{drain} --value-format long"), "no record could be decoded");
     assert_eq!(left_for(&user, "g"), 4);
 
