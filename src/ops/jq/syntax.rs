@@ -1,6 +1,6 @@
 //! Walks the syntax tree of an expression, and inserts code at its nodes.
 
-use qj::jq::lang::ast::{BinOp, DictPairKind, Literal, Node, NodeKind, ProgramBody, StrPart, StringLit};
+use qj::jq::lang::ast::{DictPairKind, Literal, Node, NodeKind, ProgramBody, StrPart, StringLit};
 use qj::jq::lang::parse_program;
 
 /// Returns `None` if the code has a syntax error or no expression. The compiler says which.
@@ -135,8 +135,6 @@ pub struct NamedFields {
     pub all: Vec<String>,
     /// Those with which a path ends: `b` in `.a.b`.
     pub last: Vec<String>,
-    /// Whether `//` or `or` may stand in for one of them.
-    pub has_alternatives: bool,
 }
 
 impl NamedFields {
@@ -146,26 +144,21 @@ impl NamedFields {
         let mut outer_steps = Vec::new();
 
         for node in nodes(&tree) {
-            match &node.kind {
-                NodeKind::Binary {
-                    op: BinOp::Alt | BinOp::Or,
-                    ..
-                } => named.has_alternatives = true,
-                NodeKind::Index { target, key, .. } => {
-                    let Some(name) = field_name(key) else { continue };
-                    // `to_entries` makes these two.
-                    if code.contains("entries") && ["key", "value"].contains(&name.as_str()) {
-                        continue;
-                    }
+            let NodeKind::Index { target, key, .. } = &node.kind else {
+                continue;
+            };
+            let Some(name) = field_name(key) else { continue };
 
-                    if !outer_steps.contains(&std::ptr::from_ref(node)) {
-                        named.last.push(name.clone());
-                    }
-                    outer_steps.extend(target.as_deref().map(std::ptr::from_ref));
-                    named.all.push(name);
-                }
-                _ => {}
+            // `to_entries` makes these two.
+            if code.contains("entries") && ["key", "value"].contains(&name.as_str()) {
+                continue;
             }
+
+            if !outer_steps.contains(&std::ptr::from_ref(node)) {
+                named.last.push(name.clone());
+            }
+            outer_steps.extend(target.as_deref().map(std::ptr::from_ref));
+            named.all.push(name);
         }
         named
     }

@@ -21,6 +21,8 @@ fn a_mistyped_filter_copies_nothing() {
         ".land != \"DE\"",
         "header.country!=DE",
         r#".["contry"] != "DE""#,
+        r#".closed == null and .contry != "DE""#,
+        r#".country == "FR" or .land != "DE""#,
         r#"(if ."contry" == "DE" then false else true end)"#,
     ] {
         user.fail(
@@ -30,7 +32,7 @@ fn a_mistyped_filter_copies_nothing() {
     }
     assert_eq!(user.succeed("kt topics list"), "t\n");
 
-    user.succeed("kt copy t --to $KT_BOOTSTRAP_SERVER --rename either --filter '((.land // .country) != null)'");
+    user.succeed("kt copy t --to $KT_BOOTSTRAP_SERVER --rename both --filter '.country != null and .closed == null'");
 
     // A null shows that the name is right.
     user.succeed("kt copy t --to $KT_BOOTSTRAP_SERVER --rename open --filter value.closed=null");

@@ -8,11 +8,12 @@
 //!
 //! Read `parse` first, which turns text into a condition, and then `evaluate`, which applies it. `unknown` lists the
 //! reasons for an unknown result, `sieve` is a fast path that avoids parsing JSON, and `spelling` chooses between
-//! Avro's two JSON encodings.
+//! Avro's two JSON encodings. `sightings` notices a field that no record has.
 
 mod evaluate;
 mod parse;
 mod sieve;
+mod sightings;
 mod spelling;
 #[cfg(test)]
 mod tests;
@@ -25,15 +26,14 @@ use std::sync::atomic::{AtomicBool, AtomicUsize};
 
 use fancy_regex::Regex;
 use kt_formats::check::Truth;
-use serde_json::Value;
 
 use self::sieve::Prefilter;
+use self::sightings::Sightings;
 use self::unknown::Outcome;
 pub use self::unknown::Reason;
 use super::Received;
-use super::path::{Part, Path, Step};
-use crate::harm::{Harm, HarmId};
-use crate::jq::{Jq, Json, NamedFields};
+use super::path::{Part, Step};
+use crate::jq::{Jq, Json};
 use crate::words::count;
 
 /// A condition that a record must meet.
@@ -41,15 +41,7 @@ use crate::words::count;
 pub struct Filter {
     text: String,
     condition: Condition,
-    /// For a condition in jq that does not simply begin with its field: the names that it may be about. A record that
-    /// has one of them, at any depth, counts as having the field.
-    loose_names: Vec<String>,
-    /// Whether any record has been tested, and whether any had the field. See [`Filter::unseen_fields`].
-    was_tried: AtomicBool,
-    has_seen_field: AtomicBool,
-    /// Whether any record has passed, and whether any has not.
-    has_accepted: AtomicBool,
-    has_rejected: AtomicBool,
+    sightings: Sightings,
     /// Whether the result was known for any record that has the key, value or header that the filter tests.
     has_judged: AtomicBool,
     /// How many records were shown or skipped although this filter could not be evaluated for them.
@@ -190,34 +182,6 @@ impl Field {
     }
 }
 
-impl Condition {
-    fn loose_names(&self, text: &str) -> Vec<String> {
-        let Test::Jq(_) = self.test else { return Vec::new() };
-        let named = NamedFields::of(text);
-
-        let begins_with_field = match &self.field {
-            Field::Inside(_, fields) => {
-                matches!(fields.steps.last(), Some(Step::Field(name)) if named.last.contains(name))
-            }
-            Field::Whole(_) | Field::Header(_) => false,
-        };
-        if begins_with_field && !named.has_alternatives {
-            return Vec::new();
-        }
-        named.last
-    }
-}
-
-fn has_any_name(json: &Value, names: &[String]) -> bool {
-    match json {
-        Value::Object(fields) => fields
-            .iter()
-            .any(|(name, field)| names.contains(name) || has_any_name(field, names)),
-        Value::Array(items) => items.iter().any(|item| has_any_name(item, names)),
-        _ => false,
-    }
-}
-
 impl Filter {
     /// Parses a condition such as `key=a`, `value!=b`, `header.NAME~regex`, `value.items[].price>=10` or
     /// `.total > 10 and .paid`.
@@ -229,12 +193,8 @@ impl Filter {
 
         Ok(Self {
             text: text.to_owned(),
-            loose_names: condition.loose_names(text),
+            sightings: Sightings::of(&condition, text),
             condition,
-            was_tried: AtomicBool::new(false),
-            has_seen_field: AtomicBool::new(false),
-            has_accepted: AtomicBool::new(false),
-            has_rejected: AtomicBool::new(false),
             has_judged: AtomicBool::new(false),
             unevaluated: AtomicUsize::new(0),
             first_unevaluated: OnceLock::new(),
@@ -266,46 +226,10 @@ impl Filter {
             self.has_judged.store(true, Relaxed);
         }
 
-        if !self.has_seen_field.load(Relaxed) && self.condition.field.has_data(record) {
-            self.has_accepted.fetch_or(outcome == Truth::Yes, Relaxed);
-            self.has_rejected.fetch_or(outcome == Truth::No, Relaxed);
+        if self.condition.is_negated && outcome == Truth::Yes && self.condition.field.has_data(record) {
+            self.sightings.note_negated_match();
         }
         outcome
-    }
-
-    /// The harm of writing or committing by a filter whose field was in none of the records so far. If that field is
-    /// mistyped, `!=` lets through what it should keep out, and `=` passes over what it should find.
-    pub fn unmatched_field<'a>(filters: impl IntoIterator<Item = &'a Self>) -> Option<Harm> {
-        let filter = filters.into_iter().find(|filter| filter.is_unmatched())?;
-
-        Some(Harm::new(
-            HarmId::UNMATCHED_GUARD,
-            format!(
-                "the filter '{}' checks nothing: no record has {}",
-                filter.text,
-                filter.field_in_words()
-            ),
-            "correct the name",
-        ))
-    }
-
-    /// Whether [`Self::unmatched_field`] can find no harm in this filter any more, whatever records follow.
-    pub fn has_matched_field(&self) -> bool {
-        // A condition in jq may reach its field in a way that is not looked for.
-        let tells_records_apart = self.has_accepted.load(Relaxed) && self.has_rejected.load(Relaxed);
-
-        let names_no_field = matches!(self.condition.field, Field::Whole(_)) && self.loose_names.is_empty();
-
-        names_no_field || self.has_seen_field.load(Relaxed) || tells_records_apart
-    }
-
-    /// Whether a condition with `!=` or `!~` has accepted a record before any had its field.
-    pub fn has_accepted_blindly(&self) -> bool {
-        self.condition.is_negated && self.has_accepted.load(Relaxed)
-    }
-
-    fn is_unmatched(&self) -> bool {
-        self.was_tried.load(Relaxed) && !self.has_matched_field()
     }
 
     /// For the end of a command that has shown or skipped records by [`Self::test_all`].
@@ -342,40 +266,6 @@ impl Filter {
             self.text,
             place_of(record)
         )
-    }
-
-    /// Remembers whether any record has had the filter's field, for the note of [`Self::unseen_fields`].
-    fn note_field_presence(&self, record: &Received<'_>) {
-        // A tombstone does not show whether its topic's values have the field.
-        let is_in_value = matches!(self.condition.field, Field::Inside(Part::Value, _)) || !self.loose_names.is_empty();
-        let is_telling = record.value.is_some() || !is_in_value;
-
-        if is_telling && !self.has_seen_field.load(Relaxed) {
-            self.was_tried.store(true, Relaxed);
-
-            let has_field = if self.loose_names.is_empty() {
-                self.condition.field.is_in(record) || self.has_null_field(record)
-            } else {
-                let json = serde_json::from_slice(record.value.unwrap_or_default());
-                json.is_ok_and(|json| has_any_name(&json, &self.loose_names))
-            };
-            self.has_seen_field.fetch_or(has_field, Relaxed);
-        }
-    }
-
-    /// A path gives null also for a missing field, so this looks at the JSON itself.
-    fn has_null_field(&self, record: &Received<'_>) -> bool {
-        let Field::Inside(part, _) = self.condition.field else {
-            return false;
-        };
-        let Some(bytes) = bytes_of(record, part).filter(|bytes| memchr::memmem::find(bytes, b"null").is_some()) else {
-            return false;
-        };
-
-        match (self.condition.name.parse::<Path>(), serde_json::from_slice(bytes)) {
-            (Ok(path), Ok(json)) => path.is_in(&json),
-            _ => false,
-        }
     }
 
     /// Whether to show a record. If a filter cannot be evaluated, the record counts as lacking the field, so this is
@@ -509,24 +399,6 @@ impl Filter {
         });
 
         unevaluated.chain(Self::unseen_fields(filters))
-    }
-
-    /// A note for each filter whose field was in none of the records so far.
-    pub fn unseen_fields(filters: &[Self]) -> impl Iterator<Item = String> {
-        let is_unseen = |filter: &&Self| filter.was_tried.load(Relaxed) && !filter.has_seen_field.load(Relaxed);
-        let note = |filter: &Self| format!("filter '{}': no record had {}", filter.text, filter.field_in_words());
-
-        filters.iter().filter(is_unseen).map(note)
-    }
-
-    fn field_in_words(&self) -> String {
-        match &self.condition.field {
-            _ if !self.loose_names.is_empty() => format!("JSON with the field {}", self.loose_names.join(" or ")),
-            Field::Whole(Part::Key) => "a key".to_owned(),
-            Field::Whole(Part::Value) => "a value".to_owned(),
-            Field::Inside(..) => format!("JSON with the field {}", self.condition.name),
-            Field::Header(name) => format!("the header {name}"),
-        }
     }
 }
 

@@ -1,0 +1,208 @@
+//! Remembers whether any record has had the fields that a filter names.
+//!
+//! A missing field counts as null, so a mistyped one is no error: `!=` lets through what it should keep out, and `=`
+//! passes over what it should find.
+
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::Relaxed;
+
+use memchr::memmem;
+use serde_json::Value;
+
+use super::{Condition, Field, Filter, Test, bytes_of};
+use crate::harm::{Harm, HarmId};
+use crate::jq::NamedFields;
+use crate::records::Received;
+use crate::records::path::{Part, Path, Step};
+
+#[derive(Debug)]
+pub(super) struct Sightings {
+    /// Whether any record has been tested that could have had the fields.
+    was_tried: AtomicBool,
+    /// Whether any record has had the condition's field.
+    has_seen_field: AtomicBool,
+    /// The names in a condition in jq. Their paths are not known, so a record may have them at any depth.
+    names: Vec<Name>,
+    has_negated_match: AtomicBool,
+}
+
+#[derive(Debug)]
+struct Name {
+    text: String,
+    /// As it usually stands in JSON.
+    quoted: String,
+    is_seen: AtomicBool,
+}
+
+impl Sightings {
+    pub fn of(condition: &Condition, text: &str) -> Self {
+        let mut names = Vec::new();
+        let mut is_field_known = true;
+
+        if let Test::Jq(_) = condition.test {
+            names = NamedFields::of(text).last;
+
+            // The condition's field is only the path at the start of the text, which may go on as `."a"` or `.[0].a`.
+            is_field_known = match &condition.field {
+                Field::Inside(_, fields) => {
+                    matches!(fields.steps.last(), Some(Step::Field(name)) if names.contains(name))
+                }
+                Field::Whole(_) | Field::Header(_) => false,
+            };
+        }
+
+        Self {
+            was_tried: AtomicBool::new(false),
+            has_seen_field: AtomicBool::new(!is_field_known),
+            names: names.into_iter().map(Name::new).collect(),
+            has_negated_match: AtomicBool::new(false),
+        }
+    }
+
+    pub fn note_negated_match(&self) {
+        if !self.has_seen_field.load(Relaxed) {
+            self.has_negated_match.store(true, Relaxed);
+        }
+    }
+
+    fn unseen_names(&self) -> impl Iterator<Item = &Name> {
+        self.names.iter().filter(|name| !name.is_seen.load(Relaxed))
+    }
+
+    fn has_seen_all(&self) -> bool {
+        self.has_seen_field.load(Relaxed) && self.unseen_names().next().is_none()
+    }
+
+    fn look_for_names(&self, value: &[u8]) {
+        if !self.unseen_names().any(|name| name.may_be_in(value)) {
+            return;
+        }
+        let Ok(json) = serde_json::from_slice(value) else {
+            return;
+        };
+
+        for name in self.unseen_names().filter(|name| has_name(&json, &name.text)) {
+            name.is_seen.store(true, Relaxed);
+        }
+    }
+}
+
+impl Name {
+    fn new(text: String) -> Self {
+        Self {
+            quoted: Value::from(text.as_str()).to_string(),
+            text,
+            is_seen: AtomicBool::new(false),
+        }
+    }
+
+    /// Many writers of JSON escape what is not ASCII.
+    fn may_be_in(&self, json: &[u8]) -> bool {
+        !self.text.is_ascii() || memmem::find(json, self.quoted.as_bytes()).is_some()
+    }
+}
+
+fn has_name(json: &Value, name: &str) -> bool {
+    match json {
+        Value::Object(fields) => fields.contains_key(name) || fields.values().any(|field| has_name(field, name)),
+        Value::Array(items) => items.iter().any(|item| has_name(item, name)),
+        _ => false,
+    }
+}
+
+impl Filter {
+    #[inline]
+    pub(super) fn note_field_presence(&self, record: &Received<'_>) {
+        let sightings = &self.sightings;
+        if sightings.has_seen_all() {
+            return;
+        }
+
+        // A tombstone does not show whether its topic's values have the field.
+        let is_in_value = matches!(self.condition.field, Field::Inside(Part::Value, _)) || !sightings.names.is_empty();
+        if is_in_value && record.value.is_none() {
+            return;
+        }
+
+        sightings.was_tried.store(true, Relaxed);
+        sightings.look_for_names(record.value.unwrap_or_default());
+
+        if !sightings.has_seen_field.load(Relaxed)
+            && (self.condition.field.is_in(record) || self.has_null_field(record))
+        {
+            sightings.has_seen_field.store(true, Relaxed);
+        }
+    }
+
+    /// A path gives null also for a missing field, so this looks at the JSON itself.
+    fn has_null_field(&self, record: &Received<'_>) -> bool {
+        let Field::Inside(part, _) = self.condition.field else {
+            return false;
+        };
+        let bytes = bytes_of(record, part).unwrap_or_default();
+        if memmem::find(bytes, b"null").is_none() {
+            return false;
+        }
+
+        let Ok(path) = self.condition.name.parse::<Path>() else {
+            return false;
+        };
+        if let Some(Step::Field(name)) = path.steps.last()
+            && !Name::new(name.clone()).may_be_in(bytes)
+        {
+            return false;
+        }
+        serde_json::from_slice(bytes).is_ok_and(|json| path.is_in(&json))
+    }
+
+    /// The harm of writing or committing by a filter with a field that was in none of the records so far.
+    pub fn unmatched_field<'a>(filters: impl IntoIterator<Item = &'a Self>) -> Option<Harm> {
+        let is_unmatched = |filter: &&Self| filter.sightings.was_tried.load(Relaxed) && !filter.has_matched_field();
+        let filter = filters.into_iter().find(is_unmatched)?;
+
+        Some(Harm::new(
+            HarmId::UNMATCHED_GUARD,
+            format!(
+                "the filter '{}' may be mistyped: no record has {}",
+                filter.text,
+                filter.unseen_field()
+            ),
+            "correct the name",
+        ))
+    }
+
+    /// Whether [`Self::unmatched_field`] can find no harm in this filter any more, whatever records follow.
+    pub fn has_matched_field(&self) -> bool {
+        let names_no_field = matches!(self.condition.field, Field::Whole(_)) && self.sightings.names.is_empty();
+
+        names_no_field || self.sightings.has_seen_all()
+    }
+
+    /// Whether a condition with `!=` or `!~` has accepted a record before any had its field.
+    pub fn has_accepted_blindly(&self) -> bool {
+        self.sightings.has_negated_match.load(Relaxed)
+    }
+
+    /// A note for each filter with a field that was in none of the records so far.
+    pub fn unseen_fields(filters: &[Self]) -> impl Iterator<Item = String> {
+        let is_unseen = |filter: &&Self| filter.sightings.was_tried.load(Relaxed) && !filter.sightings.has_seen_all();
+        let note = |filter: &Self| format!("filter '{}': no record had {}", filter.text, filter.unseen_field());
+
+        filters.iter().filter(is_unseen).map(note)
+    }
+
+    fn unseen_field(&self) -> String {
+        if self.sightings.has_seen_field.load(Relaxed)
+            && let Some(name) = self.sightings.unseen_names().next()
+        {
+            return format!("JSON with the field {}", name.text);
+        }
+
+        match &self.condition.field {
+            Field::Whole(Part::Key) => "a key".to_owned(),
+            Field::Whole(Part::Value) => "a value".to_owned(),
+            Field::Inside(..) => format!("JSON with the field {}", self.condition.name),
+            Field::Header(name) => format!("the header {name}"),
+        }
+    }
+}
