@@ -275,7 +275,12 @@ impl Watch {
             sleep_until(retry_at).await;
         }
 
-        if !reported.is_empty() {
+        // A probe takes any cluster for the right one.
+        if !reported.is_empty()
+            && dependencies::find_other_cluster(&self.observer, servers)
+                .await
+                .is_none()
+        {
             notify(&["connected to the cluster again".to_owned()]);
         }
         sleep(FAILURE_COOLDOWN).await;

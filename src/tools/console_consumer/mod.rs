@@ -273,6 +273,10 @@ impl Consumer {
             ui.print_notice("shutdown_complete")?;
         }
 
+        let limit = match outcome.end {
+            End::TimedOut if reading.extent.has_end() => "--timeout-ms",
+            _ => "--wait",
+        };
         match outcome.end {
             End::Done | End::TimedOut if outcome.incomplete_partitions > 0 && outcome.lacks_only_deleted => {
                 Err(CliError::failed(format!(
@@ -281,7 +285,7 @@ impl Consumer {
                 )))
             }
             End::Done | End::TimedOut if outcome.incomplete_partitions > 0 => Err(CliError::failed(format!(
-                "{} could not be read completely; if a broker is down or slow, see '{}', or wait longer with --wait",
+                "{} could not be read completely; if a broker is down or slow, see '{}', or wait longer with {limit}",
                 count(outcome.incomplete_partitions, "partition"),
                 ui.suggestion("status")
             ))),
