@@ -688,7 +688,11 @@ pub(super) fn classic_description(group: &classic::DescribedGroup, coordinator: 
         target_assignment: None,
         member_epoch: None,
         upgraded: None,
-        rack_id: decode_rack(&member.member_metadata).filter(|_| is_consumer_group),
+        rack_id: if is_consumer_group {
+            decode_rack(&member.member_metadata)
+        } else {
+            None
+        },
     };
     GroupDescription {
         group_id: group.group_id.to_string(),
@@ -727,7 +731,10 @@ fn decode_rack(bytes: &Bytes) -> Option<String> {
     const FIRST_WITH_RACK: i16 = 3;
 
     let mut bytes = bytes.clone();
-    bytes.try_get_i16().ok().filter(|version| *version >= FIRST_WITH_RACK)?;
+    let version = bytes.try_get_i16().ok()?;
+    if version < FIRST_WITH_RACK {
+        return None;
+    }
 
     let subscription = ConsumerProtocolSubscription::decode(&mut bytes, FIRST_WITH_RACK).ok()?;
     subscription

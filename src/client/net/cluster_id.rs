@@ -61,7 +61,7 @@ pub(crate) fn other_cluster(place: impl std::fmt::Display, found: &str, first: &
     ApiError::with_text(ErrorCode::INCONSISTENT_CLUSTER_ID, text)
 }
 
-/// `metadata.cluster.check.enable`
+/// Whether cluster ids are checked. They are, unless `metadata.cluster.check.enable` is false.
 pub(crate) fn is_checked(props: &crate::props::Properties) -> bool {
     let setting = props.get("metadata.cluster.check.enable");
 

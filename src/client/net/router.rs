@@ -308,10 +308,13 @@ impl Router {
 
     /// Returns a router that stays on the current cluster, if the other clients would follow their address to another.
     pub(crate) fn on_current_cluster(&self) -> Self {
-        let follows = self.observer().other_cluster_policy() == OnOtherCluster::Follow;
+        let only_cluster = match self.observer().other_cluster_policy() {
+            OnOtherCluster::Follow => self.cache().cluster_id().map(Arc::from),
+            OnOtherCluster::Switch | OnOtherCluster::Fail => None,
+        };
 
         Self {
-            only_cluster: self.cache().cluster_id().filter(|_| follows).map(Arc::from),
+            only_cluster,
             ..self.clone()
         }
     }

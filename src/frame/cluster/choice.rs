@@ -498,8 +498,12 @@ impl Choice {
             session.watch(&mut self.connect, limit, self.after_giving_up.clone());
 
             let limits_all_waits = self.limits_all_waits || session.has_only_plans();
-            let given = connect_deadline::given(&ui.common)?.filter(|_| limits_all_waits && !self.waits_by_itself);
-            self.props().observer().limit_waits(given);
+            let wait_limit = if limits_all_waits && !self.waits_by_itself {
+                connect_deadline::given(&ui.common)?
+            } else {
+                None
+            };
+            self.props().observer().limit_waits(wait_limit);
 
             shutdown::report_progress(|| "nothing was changed".to_owned());
             shutdown::catch_if_interruptible()?;

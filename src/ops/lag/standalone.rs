@@ -174,18 +174,26 @@ impl History {
     /// commit, and is zero if no commit is expected any more. `time_left` is the time until the watch's deadline.
     fn decide(&self, until: Until, time_to_commit: Duration, time_left: Duration) -> Decision {
         let has_committed = self.new_commit_seen_ms.is_some();
-
-        // Watching longer shows nothing new once a commit was seen, or if the next one comes after the deadline.
-        let is_decided = until == Until::Evident && (has_committed || time_to_commit > time_left);
-
-        if !is_decided && time_to_commit.is_zero() {
-            Decision::NoConsumer
-        } else if !is_decided && !time_left.is_zero() {
-            Decision::KeepWatching
-        } else if has_committed {
+        let decision_so_far = if has_committed {
             Decision::Committing
         } else {
             Decision::NoConsumer
+        };
+
+        // Watching longer shows nothing new once a commit was seen, or if the next one comes after the deadline.
+        let is_decided = has_committed || time_to_commit > time_left;
+        if until == Until::Evident && is_decided {
+            return decision_so_far;
+        }
+
+        if time_to_commit.is_zero() {
+            return Decision::NoConsumer;
+        }
+
+        if time_left.is_zero() {
+            decision_so_far
+        } else {
+            Decision::KeepWatching
         }
     }
 }

@@ -21,10 +21,12 @@ const QUIET_PERIOD: Duration = Duration::from_secs(2);
 /// Waits up to the timeout until the named topics exist. It is left to the caller to report one that does not.
 #[boxed(?Send)]
 pub(super) async fn await_topics<'a>(client: &'a mut Client, reading: &'a mut Reading) -> CliResult {
-    let (Subscription::Topics(topics), Some(timeout)) = (&reading.subscription, reading.timeout) else {
+    let Subscription::Topics(topics) = &reading.subscription else {
         return Ok(());
     };
-    // What a topic has now cannot be read from a missing one.
+    let Some(timeout) = reading.timeout else { return Ok(()) };
+
+    // These reads ask for the records that exist now, so a topic that is created later is of no use.
     if reading.extent.has_end() || matches!(reading.extent, Extent::Last { .. }) {
         return Ok(());
     }
@@ -40,7 +42,8 @@ pub(super) async fn await_topics<'a>(client: &'a mut Client, reading: &'a mut Re
     let mut has_explained = false;
 
     while !missing.is_empty() && started.elapsed() < timeout {
-        if started.elapsed() >= QUIET_PERIOD && !std::mem::replace(&mut has_explained, true) {
+        if !has_explained && started.elapsed() >= QUIET_PERIOD {
+            has_explained = true;
             progress::tell(&format!("waiting for topic '{}': it does not exist yet", missing[0]));
         }
 

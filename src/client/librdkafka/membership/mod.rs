@@ -486,10 +486,10 @@ impl Member {
     ///
     /// # Errors
     /// The commit failed, or the coordinator has not responded in time.
-    pub fn close(self) -> Result<(), ApiError> {
+    pub fn close(mut self) -> Result<(), ApiError> {
         let limit = self.close_timeout();
 
-        run_within(limit, move || { self }.commit_and_leave())
+        run_within(limit, move || self.commit_and_leave())
     }
 
     /// Like [`Member::close`], for a process that is about to exit: does not wait for librdkafka's threads.

@@ -110,9 +110,11 @@ async fn spans_after(
     }
 
     newer.retain_mut(|span| {
-        let (Some(Some(known_end)), Some(end)) = (ends.get_mut(&span.partition), span.end) else {
+        let Some(Some(known_end)) = ends.get_mut(&span.partition) else {
             return false;
         };
+        let Some(end) = span.end else { return false };
+
         let start = *known_end;
         let end = end.min(until_offset.unwrap_or(i64::MAX));
 
