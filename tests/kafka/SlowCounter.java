@@ -1,14 +1,25 @@
 // Counts the words of APP-in exactly once, and writes the counts to APP-out, until it is killed. It pauses for each
-// word, so that it keeps a backlog, and purges its repartition topic five times a second.
+// word, so that it keeps a backlog, and purges its repartition topic five times a second. It purges nothing while the
+// file NO_PURGES exists.
 //
-//   java -cp "$(tests/kafka/kafka install)/*" SlowCounter.java HOST:PORT APP STATE_DIR PAUSE_MS
+//   java -cp "$(tests/kafka/kafka install)/*" SlowCounter.java HOST:PORT APP STATE_DIR PAUSE_MS NO_PURGES
 
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
 import java.util.Properties;
 import java.util.concurrent.locks.LockSupport;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.DeleteRecordsOptions;
+import org.apache.kafka.clients.admin.DeleteRecordsResult;
+import org.apache.kafka.clients.admin.ForwardingAdmin;
+import org.apache.kafka.clients.admin.RecordsToDelete;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.streams.KafkaStreams;
 import org.apache.kafka.streams.StreamsBuilder;
 import org.apache.kafka.streams.kstream.Materialized;
+import org.apache.kafka.streams.processor.internals.DefaultKafkaClientSupplier;
 import org.apache.kafka.streams.state.Stores;
 
 public class SlowCounter {
@@ -36,6 +47,21 @@ public class SlowCounter {
         config.put("max.poll.records", "50");
         config.put("default.key.serde", Serdes.StringSerde.class);
         config.put("default.value.serde", Serdes.StringSerde.class);
-        new KafkaStreams(builder.build(), config).start();
+        new KafkaStreams(builder.build(), config, clients(Path.of(args[4]))).start();
+    }
+
+    private static DefaultKafkaClientSupplier clients(Path noPurges) {
+        return new DefaultKafkaClientSupplier() {
+            @Override
+            public Admin getAdmin(Map<String, Object> config) {
+                return new ForwardingAdmin(config) {
+                    @Override
+                    public DeleteRecordsResult deleteRecords(
+                        Map<TopicPartition, RecordsToDelete> records, DeleteRecordsOptions options) {
+                        return super.deleteRecords(Files.exists(noPurges) ? Map.of() : records, options);
+                    }
+                };
+            }
+        };
     }
 }

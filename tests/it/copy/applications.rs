@@ -140,22 +140,20 @@ fn start_counter(user: &User, pause_ms: &str) -> Running {
     command
         .args([&user.servers, "app"])
         .arg(user.path("state"))
-        .arg(pause_ms);
+        .arg(pause_ms)
+        .arg(user.path("no-purges"));
     Running::start(&mut command, "")
 }
 
-/// The counter purges 150 times as often as by default. On a busy machine, that can outrun every round of a backup, which
-/// then says so, and advises another run.
+/// The counter purges 150 times as often as by default. On a busy machine, that outruns every round of a backup, which
+/// then says so, and advises another run. That run gets the pause that an application leaves between its purges.
 fn back_up_between_purges(user: &User) {
-    let mut line = "kt backup create ./b --rate 200kB";
+    let run = user.run("kt backup create ./b --rate 200kB");
 
-    wait_until(LIMIT, "a backup ends between two purges", || {
-        let run = user.run(line);
-        assert!(run.exit == 0 || run.err().contains("keeps purging"), "{}", run.err());
-
-        line = "kt backup create ./b";
-        run.exit == 0
-    });
+    if run.exit != 0 {
+        assert!(run.err().contains("keeps purging"), "{}", run.err());
+        user.succeed("touch no-purges && kt backup create ./b && rm no-purges");
+    }
 }
 
 #[kt_needs::java]
