@@ -38,23 +38,23 @@ impl Jq {
     /// # Errors
     /// Says what is wrong with the expression, and where.
     pub fn compile(code: &str) -> Result<Self, String> {
-        let tree = syntax::parse(code)?;
+        let mut tree = syntax::parse(code)?;
 
         // The position in an error refers to the expression as it was typed.
         let typed: Arc<str> = Arc::from(code);
         Machine::lend(&typed)?;
 
+        let reads = tree.as_ref().map_or(Reads::Whole, Reads::of);
+
         let mut limited = typed;
         for limit in [growth::limited, recursion::limited] {
-            if let Some(rewritten) = syntax::parse(&limited)?.and_then(|tree| limit(&limited, &tree)) {
+            if let Some(rewritten) = tree.as_ref().and_then(|tree| limit(&limited, tree)) {
+                tree = syntax::parse(&rewritten)?;
                 limited = rewritten.into();
             }
         }
 
-        Ok(Self {
-            code: limited,
-            reads: tree.as_ref().map_or(Reads::Whole, Reads::of),
-        })
+        Ok(Self { code: limited, reads })
     }
 
     /// Parses JSON as jq does, but leaves out what the expression cannot see.

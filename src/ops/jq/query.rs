@@ -11,6 +11,7 @@ const USUAL_LINE_BYTES: usize = 1024;
 /// The expression of `--jq`.
 #[derive(Debug)]
 pub struct Query {
+    expression: String,
     jq: RecordJq,
     /// Whether results are laid out for people.
     is_indented: bool,
@@ -30,10 +31,15 @@ impl Query {
     /// Says what is wrong with the expression, and where.
     pub fn compile(expression: &str, is_indented: bool) -> Result<Self, String> {
         Ok(Self {
+            expression: expression.to_owned(),
             jq: RecordJq::compile(expression)?,
             is_indented,
             warning: OnceLock::new(),
         })
+    }
+
+    pub fn expression(&self) -> &str {
+        &self.expression
     }
 
     pub fn always_ends(&self) -> bool {

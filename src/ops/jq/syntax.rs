@@ -1,7 +1,10 @@
 //! Walks the syntax tree of an expression, and inserts code at its nodes.
 
-use qj::jq::lang::ast::{DictPairKind, Literal, Node, NodeKind, ProgramBody, StrPart, StringLit};
+use qj::jq::lang::ast::{BinOp, DictPairKind, Literal, Node, NodeKind, ProgramBody, StrPart, StringLit};
 use qj::jq::lang::parse_program;
+
+/// The results of these functions have fields whose names are neither in the input nor in the expression's paths.
+const MAKERS_OF_FIELDS: [&str; 5] = ["capture", "from_entries", "match", "setpath", "with_entries"];
 
 /// Returns `None` if the code has a syntax error or no expression. The compiler says which.
 ///
@@ -139,11 +142,45 @@ pub struct NamedFields {
 
 impl NamedFields {
     pub fn of(code: &str) -> Self {
-        let mut named = Self::default();
-        let Ok(Some(tree)) = parse(code) else { return named };
-        let mut outer_steps = Vec::new();
+        match parse(code) {
+            Ok(Some(tree)) => Self::in_tree(&tree, code),
+            Ok(None) | Err(_) => Self::default(),
+        }
+    }
+
+    /// The fields that the conditions of `select` test, without those that the expression may have made itself.
+    pub fn of_selections(code: &str) -> Vec<String> {
+        let Ok(Some(tree)) = parse(code) else {
+            return Vec::new();
+        };
+        let mut tested = Vec::new();
+        let mut made = Vec::new();
 
         for node in nodes(&tree) {
+            match &node.kind {
+                NodeKind::Call { name, args, .. } if name == "select" => {
+                    tested.extend(args.iter().flat_map(|condition| Self::in_tree(condition, code).last));
+                }
+                NodeKind::Call { name, .. } if MAKERS_OF_FIELDS.contains(&name.as_str()) => return Vec::new(),
+                NodeKind::Binary {
+                    op: BinOp::Assign | BinOp::Update | BinOp::AltAssign | BinOp::AddAssign,
+                    lhs,
+                    ..
+                } => made.extend(Self::in_tree(lhs, code).all),
+                NodeKind::Object(pairs) => made.extend(pairs.iter().filter_map(|pair| new_key(&pair.kind))),
+                _ => {}
+            }
+        }
+
+        tested.retain(|name| !made.contains(name));
+        tested
+    }
+
+    fn in_tree(tree: &Node, code: &str) -> Self {
+        let mut named = Self::default();
+        let mut outer_steps = Vec::new();
+
+        for node in nodes(tree) {
             let NodeKind::Index { target, key, .. } = &node.kind else {
                 continue;
             };
@@ -161,6 +198,21 @@ impl NamedFields {
             named.all.push(name);
         }
         named
+    }
+}
+
+/// The key that a pair gives to a new object, unless it only repeats a field of the input, as `{a}` and `{a: .a}` do.
+fn new_key(pair: &DictPairKind) -> Option<String> {
+    let (key, value) = match pair {
+        DictPairKind::Var(name) => return Some(name.clone()),
+        DictPairKind::Named { key, value } => (key.clone(), value),
+        DictPairKind::Str { key, value } => (key.constant_value()?, value),
+        _ => return None,
+    };
+
+    match &value.kind {
+        NodeKind::Index { key: field, .. } if field_name(field).as_ref() == Some(&key) => None,
+        _ => Some(key),
     }
 }
 

@@ -55,7 +55,7 @@ mod selection;
 mod sink;
 
 pub use filter::Reason as Unevaluable;
-pub use filter::{Filter, NothingJudged};
+pub use filter::{FieldNames, Filter, NothingJudged};
 pub use kt_client::consumer::{
     Cause, Chunk, Decoded, Gap, OwnedRecord, Pattern, Received, Record, Times, Timestamp, Topics,
 };

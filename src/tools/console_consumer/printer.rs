@@ -10,10 +10,11 @@ use kt_frame::args::flags;
 use kt_frame::records::formats;
 use kt_frame::{CliError, CliResult, Ui};
 use kt_lines::format::{self, Formats, Setup, Unspecified};
+use kt_ops::harm::Harm;
 use kt_ops::jq::records::Failure;
 use kt_ops::jq::{Applied, Query};
 use kt_ops::records::decode::{Deserializers, plausible_schema_id};
-use kt_ops::records::{Decoder, Filter, OwnedRecord, Record, Selection, SelectionError, json};
+use kt_ops::records::{Decoder, FieldNames, Filter, OwnedRecord, Record, Selection, SelectionError, json};
 use kt_ops::words::count;
 
 use super::coordinator::Coordinator;
@@ -85,6 +86,8 @@ pub struct Printer {
     skipped: usize,
     /// Whether `--jq` has run without an error on a record that has a value.
     has_query_judged: AtomicBool,
+    /// The fields by which `--jq` selects records. Only a consumer that commits looks for them.
+    selected_by: FieldNames,
     is_finished: bool,
     /// Whether to point out the next value that begins with a schema id.
     suggests_registry: bool,
@@ -197,6 +200,7 @@ impl Printer {
             without_result: 0,
             skipped: 0,
             has_query_judged: AtomicBool::new(false),
+            selected_by: FieldNames::default(),
             is_finished: false,
             is_script: printing.deserializes_like_kafka,
             embeds_json: printing.embeds_json,
@@ -273,6 +277,8 @@ impl Printer {
         let embedded = self.embeds_json.then(|| with_embedded_value(r));
         let r = embedded.as_ref().unwrap_or(r);
 
+        self.look_for_selected_fields(raw, r, line);
+
         let applied = query.apply_to_fields(r, out).unwrap_or_else(|| {
             line.clear();
             self.selection.export(raw, r, line);
@@ -284,6 +290,39 @@ impl Printer {
             self.has_query_judged.store(true, Relaxed);
         }
         Ok(applied)
+    }
+
+    /// Makes [`Self::unmatched_field`] check the fields of `--jq` too.
+    pub fn watch_query(&mut self, query: &Query) {
+        self.selected_by = FieldNames::of_selections(query.expression());
+    }
+
+    /// `r` is `raw` after decoding, and `line` is a buffer.
+    fn look_for_selected_fields(&self, raw: &Record<'_>, r: &Received<'_>, line: &mut Vec<u8>) {
+        if self.selected_by.first_unseen().is_some() {
+            line.clear();
+            self.selection.export(raw, r, line);
+            self.selected_by.look_in(line);
+        }
+    }
+
+    /// Shows a record to the filters and to `--jq`, without printing it.
+    pub fn look_for_fields(&self, record: &Record<'_>) {
+        let mut look = |r: &Received<'_>| self.look_for_selected_fields(record, r, &mut Vec::new());
+
+        // Only their knowledge of the fields matters.
+        let _ = self.selection.evaluate(&record.received);
+        self.selection.apply_ahead(&record.received, &mut look);
+    }
+
+    /// The harm of committing by a filter or a `select()` with a field that was in none of the records so far.
+    pub fn unmatched_field(&self) -> Option<Harm> {
+        let of_filters = Filter::unmatched_field(&self.selection.filters);
+
+        if of_filters.is_none() && self.has_query_judged.load(Relaxed) {
+            return self.selected_by.unmatched_field();
+        }
+        of_filters
     }
 
     /// Fails if `--jq` has failed on every record so far. The mistake is then more likely in the expression.

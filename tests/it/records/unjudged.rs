@@ -56,6 +56,12 @@ fn a_group_commits_nothing_by_a_mistyped_filter_or_expression() {
         "--jq has failed on every record",
     );
     user.fail(&format!("{drain} --filter value.contry=FR"), "--accept unmatched-guard");
+    for condition in [r#".contry == "FR""#, r#".closed == null and .land != "DE""#] {
+        user.fail(
+            &format!("{drain} --jq '.value // empty | fromjson | select({condition})'"),
+            "--accept unmatched-guard",
+        );
+    }
     user.fail(&format!("{drain} --key 5 --key-format long"), "no key has the format");
     user.fail(&format!("{drain} --value-format long"), "no record could be decoded");
     assert_eq!(left_for(&user, "g"), 4);
@@ -108,4 +114,31 @@ fn a_repeated_job_may_get_only_records_without_an_optional_field() {
     user.succeed(&format!(r#"echo '{{"vip":true}}' | kt produce t && {job}"#));
     user.succeed(&format!("echo {{}} | kt produce t && {job}"));
     assert_eq!(left_for(&user, "g"), 0);
+}
+
+#[test]
+fn a_group_commits_by_a_select_whose_fields_exist() {
+    let (user, _broker) = User::with_broker("--topic t:1");
+    user.succeed(CUSTOMERS);
+
+    for (index, query) in [
+        r#".value | fromjson | select(.country == "IT")"#,
+        "select(.offset > 5 or .key != null)",
+        r#".value | fromjson | {land: .country} | select(.land == "FR")"#,
+        r#".value | fromjson | .land = .country | select(.land == "FR")"#,
+        r#".value | capture("(?<land>[A-Z]+)") | select(.land == "FR")"#,
+        ".value | fromjson | .nick // .country",
+    ]
+    .iter()
+    .enumerate()
+    {
+        user.succeed(&format!("kt consume t -g g{index} --stop-at-end --jq '{query}'"));
+        assert_eq!(left_for(&user, &format!("g{index}")), 0, "{query}");
+    }
+
+    // The topic's older records show that the name is right.
+    user.succeed(
+        "echo {} | kt produce t && kt consume t -g g0 --stop-at-end --jq '.value | fromjson | select(.country)'",
+    );
+    assert_eq!(left_for(&user, "g0"), 0);
 }

@@ -8,9 +8,10 @@
 //!
 //! Read `parse` first, which turns text into a condition, and then `evaluate`, which applies it. `unknown` lists the
 //! reasons for an unknown result, `sieve` is a fast path that avoids parsing JSON, and `spelling` chooses between
-//! Avro's two JSON encodings. `sightings` notices a field that no record has.
+//! Avro's two JSON encodings. `sightings` and `names` notice a field that no record has.
 
 mod evaluate;
+mod names;
 mod parse;
 mod sieve;
 mod sightings;
@@ -27,6 +28,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize};
 use fancy_regex::Regex;
 use kt_formats::check::Truth;
 
+pub use self::names::FieldNames;
 use self::sieve::Prefilter;
 use self::sightings::Sightings;
 use self::unknown::Outcome;

@@ -7,8 +7,8 @@ use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
 
 use memchr::memmem;
-use serde_json::Value;
 
+use super::names::{FieldNames, may_be_in};
 use super::{Condition, Field, Filter, Test, bytes_of};
 use crate::harm::{Harm, HarmId};
 use crate::jq::NamedFields;
@@ -21,17 +21,11 @@ pub(super) struct Sightings {
     was_tried: AtomicBool,
     /// Whether any record has had the condition's field.
     has_seen_field: AtomicBool,
-    /// The names in a condition in jq. Their paths are not known, so a record may have them at any depth.
-    names: Vec<Name>,
+    /// The condition's field, if it is a plain path.
+    path: Option<Path>,
+    /// The names in a condition in jq.
+    names: FieldNames,
     has_negated_match: AtomicBool,
-}
-
-#[derive(Debug)]
-struct Name {
-    text: String,
-    /// As it usually stands in JSON.
-    quoted: String,
-    is_seen: AtomicBool,
 }
 
 impl Sightings {
@@ -54,7 +48,8 @@ impl Sightings {
         Self {
             was_tried: AtomicBool::new(false),
             has_seen_field: AtomicBool::new(!is_field_known),
-            names: names.into_iter().map(Name::new).collect(),
+            path: condition.name.parse().ok(),
+            names: FieldNames::new(names),
             has_negated_match: AtomicBool::new(false),
         }
     }
@@ -65,48 +60,8 @@ impl Sightings {
         }
     }
 
-    fn unseen_names(&self) -> impl Iterator<Item = &Name> {
-        self.names.iter().filter(|name| !name.is_seen.load(Relaxed))
-    }
-
     fn has_seen_all(&self) -> bool {
-        self.has_seen_field.load(Relaxed) && self.unseen_names().next().is_none()
-    }
-
-    fn look_for_names(&self, value: &[u8]) {
-        if !self.unseen_names().any(|name| name.may_be_in(value)) {
-            return;
-        }
-        let Ok(json) = serde_json::from_slice(value) else {
-            return;
-        };
-
-        for name in self.unseen_names().filter(|name| has_name(&json, &name.text)) {
-            name.is_seen.store(true, Relaxed);
-        }
-    }
-}
-
-impl Name {
-    fn new(text: String) -> Self {
-        Self {
-            quoted: Value::from(text.as_str()).to_string(),
-            text,
-            is_seen: AtomicBool::new(false),
-        }
-    }
-
-    /// Many writers of JSON escape what is not ASCII.
-    fn may_be_in(&self, json: &[u8]) -> bool {
-        !self.text.is_ascii() || memmem::find(json, self.quoted.as_bytes()).is_some()
-    }
-}
-
-fn has_name(json: &Value, name: &str) -> bool {
-    match json {
-        Value::Object(fields) => fields.contains_key(name) || fields.values().any(|field| has_name(field, name)),
-        Value::Array(items) => items.iter().any(|item| has_name(item, name)),
-        _ => false,
+        self.has_seen_field.load(Relaxed) && self.names.first_unseen().is_none()
     }
 }
 
@@ -125,7 +80,7 @@ impl Filter {
         }
 
         sightings.was_tried.store(true, Relaxed);
-        sightings.look_for_names(record.value.unwrap_or_default());
+        sightings.names.look_in(record.value.unwrap_or_default());
 
         if !sightings.has_seen_field.load(Relaxed)
             && (self.condition.field.is_in(record) || self.has_null_field(record))
@@ -144,11 +99,11 @@ impl Filter {
             return false;
         }
 
-        let Ok(path) = self.condition.name.parse::<Path>() else {
+        let Some(path) = &self.sightings.path else {
             return false;
         };
         if let Some(Step::Field(name)) = path.steps.last()
-            && !Name::new(name.clone()).may_be_in(bytes)
+            && !may_be_in(name, bytes)
         {
             return false;
         }
@@ -193,9 +148,9 @@ impl Filter {
 
     fn unseen_field(&self) -> String {
         if self.sightings.has_seen_field.load(Relaxed)
-            && let Some(name) = self.sightings.unseen_names().next()
+            && let Some(name) = self.sightings.names.first_unseen()
         {
-            return format!("JSON with the field {}", name.text);
+            return format!("JSON with the field {name}");
         }
 
         match &self.condition.field {

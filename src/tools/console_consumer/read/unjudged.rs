@@ -7,7 +7,7 @@ use std::ops::ControlFlow;
 use kt_client::consumer::Consumer;
 use kt_formats::TopicPartition;
 use kt_ops::harm::{Harm, HarmId};
-use kt_ops::records::{Event, Filter, Range, Reader, Record};
+use kt_ops::records::{Event, Range, Reader, Record};
 
 use super::{End, PrintError, Session, failed};
 
@@ -75,7 +75,7 @@ impl Session<'_> {
                 "correct the format or the schema",
             ));
         }
-        Filter::unmatched_field(&self.printer.selection.filters)
+        self.printer.unmatched_field()
     }
 
     /// Fails a run that would end with its positions held, unless the user lets it commit.
@@ -104,8 +104,7 @@ impl Session<'_> {
     /// The few new records of a repeated job may well lack an optional field. So this shows the filters the topics'
     /// other records, until each has found its field.
     async fn look_for_filtered_fields(&self) -> Result<(), End> {
-        let selection = &self.printer.selection;
-        let is_unmatched = || Filter::unmatched_field(&selection.filters).is_some();
+        let is_unmatched = || self.printer.unmatched_field().is_some();
         if !is_unmatched() {
             return Ok(());
         }
@@ -118,8 +117,7 @@ impl Session<'_> {
             match reader.next().await.map_err(failed)? {
                 Event::Records(chunk) => {
                     let visited = chunk.visit(&mut |record| {
-                        // Only the filters' knowledge of their fields matters.
-                        let _ = selection.evaluate(&record.received);
+                        self.printer.look_for_fields(record);
                         ControlFlow::Continue(())
                     });
                     visited.map_err(failed)?;
