@@ -41,6 +41,17 @@ impl Default for LeaderTimeouts {
     }
 }
 
+impl LeaderTimeouts {
+    fn within(self, limit: Option<Duration>) -> Self {
+        let limit = limit.unwrap_or(Duration::MAX);
+
+        Self {
+            silent: self.silent.min(limit),
+            offline: self.offline.min(limit),
+        }
+    }
+}
+
 type Offsets = HashMap<TopicPartition, i64>;
 
 /// The start and end offset of each partition.
@@ -72,6 +83,8 @@ pub struct Partitions {
     pub(super) open_transactions: HiddenOffsets,
     /// See [`Partitions::lacks_records_since_time`].
     pub(super) lacks_records_since_time: bool,
+    /// The skipped partitions that a consumer without an end reads once they have a leader again.
+    late: Vec<Assignment>,
     admin: Admin,
     isolation: IsolationLevel,
     timeouts: LeaderTimeouts,
@@ -196,9 +209,10 @@ impl Partitions {
             skipped: BTreeMap::new(),
             open_transactions: BTreeMap::new(),
             lacks_records_since_time: false,
+            late: Vec::new(),
             admin,
             isolation: FetchSettings::from_props(props).isolation,
-            timeouts,
+            timeouts: timeouts.within(props.observer().wait_limit()),
         })
     }
 
@@ -218,6 +232,14 @@ impl Partitions {
         self.scope = scope;
     }
 
+    /// Makes a consumer without an end read the partitions of these gaps from `start`, once they have a leader.
+    pub fn follow_when_available(&mut self, gaps: &[Gap], start: Start) {
+        let partitions = gaps.iter().flat_map(Gap::partitions);
+
+        self.late
+            .extend(partitions.map(|partition| Assignment::new(partition.clone(), start)));
+    }
+
     /// Starts a consumer for these spans. With `has_end`, each span must have an end. Otherwise the consumer keeps
     /// reading new records.
     ///
@@ -235,11 +257,12 @@ impl Partitions {
             end: span.end,
         };
         let settings = Settings::new(&props);
-        let assignments = spans.into_iter().map(assignment).collect();
+        let mut assignments: Vec<_> = spans.into_iter().map(assignment).collect();
 
         if has_end {
             Consumer::of_range(settings, assignments, &self.topics, self.timeouts.silent)
         } else {
+            assignments.extend(self.late.iter().cloned());
             Consumer::assigned(settings, assignments, self.scope.clone(), &self.topics)
         }
     }

@@ -9,7 +9,7 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-use kt_client::consumer::{Assignment, Chunk, Consumer, Event};
+use kt_client::consumer::{self, Assignment, Chunk, Consumer, Event};
 use kt_client::{ApiError, librdkafka, wording};
 use kt_formats::TopicPartition;
 use kt_frame::cluster::connect_deadline;
@@ -155,6 +155,12 @@ impl<'a> Session<'a> {
     async fn read(&mut self) -> End {
         match self.open().await {
             Ok(mut consumer) => {
+                if let Some(query) = self.ui.query()
+                    && consumer.commits()
+                {
+                    self.printer.watch_query(query);
+                }
+
                 let is_deferred = consumer.commits() && self.printer.holds_output(self.ui);
                 if is_deferred {
                     self.unread = Some(Unread::watch_deferred(&consumer));
@@ -280,8 +286,9 @@ impl<'a> Session<'a> {
         shutdown::report_progress(move || format!("{read} records were read, but their offsets may not be committed"));
 
         let closed = if self.has_given_up || shutdown::has_given_up() {
-            let time_to_connect = self.source.client.props.observer().time_to_connect();
-            consumer.close_at_exit_within(LAST_COMMIT_TIMEOUT + time_to_connect)
+            let observer = self.source.client.props.observer();
+            let limit = LAST_COMMIT_TIMEOUT + observer.time_to_connect();
+            consumer.close_at_exit_within(limit.min(observer.wait_limit().unwrap_or(limit)))
         } else {
             consumer.close_at_exit()
         };
@@ -441,14 +448,25 @@ impl<'a> Session<'a> {
             None => range.spans(&mut partitions).await.map_err(failed)?,
         };
 
+        let follows = !source.reading.extent.has_end();
+        let awaits_leaders =
+            follows && source.reading.from_group.is_none() && source.client.props.observer().wait_limit().is_none();
+        if awaits_leaders && matches!(source.reading.extent, Extent::Last { .. }) {
+            partitions.follow_when_available(&gaps, consumer::Start::Latest);
+        } else if awaits_leaders && !gaps.is_empty() {
+            // Nothing is skipped. The records before a start time are dropped as they arrive.
+            let start = range.offset.map_or(consumer::Start::Earliest, consumer::Start::Offset);
+            partitions.follow_when_available(&gaps, start);
+            return Ok((partitions, spans));
+        }
+
         for gap in &gaps {
             self.incomplete.extend(gap.partitions().iter().cloned());
             self.report(gap).map_err(End::Fatal)?;
         }
 
         // A read without an end would go on for ever, and never come to report its failure.
-        let has_limit = source.client.props.observer().wait_limit().is_some();
-        if has_limit && !gaps.is_empty() && !source.reading.extent.has_end() {
+        if follows && !awaits_leaders && !gaps.is_empty() {
             self.has_explained_emptiness = true;
             return Err(End::Done);
         }
