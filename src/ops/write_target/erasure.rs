@@ -195,7 +195,8 @@ impl Target {
 
         let found = match search {
             Ok(found) => found,
-            Err(_) if facts.is_some_and(|facts| facts.partitions == 1) => return Ok(erasure),
+            // A user who may only write needs no search if the key has only one place.
+            Err(e) if e.is_authorization() && facts.is_some_and(|facts| facts.partitions == 1) => return Ok(erasure),
             Err(e) => {
                 consent.permit(erasure.unsearched(&e))?;
                 return Ok(erasure);
@@ -219,7 +220,7 @@ impl Erasure {
         Harm::new(
             HarmId::SPLIT_KEYS,
             format!(
-                "kt cannot read all of topic {}, so the key could stay in a partition that gets no tombstone ({})",
+                "kt cannot read all of topic {}, so it is unknown whether the tombstone would erase the key ({})",
                 self.topic,
                 error.text()
             ),
