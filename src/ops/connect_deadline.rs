@@ -5,7 +5,8 @@
 //! 1. Until the first connection: after a second, it probes the bootstrap servers itself, and after two seconds it
 //!    reports the result. It gives up at the deadline, or at once if waiting cannot help, as with wrong credentials.
 //! 2. Afterwards: it reports outages, and the brokers, partitions and coordinators that slow requests are waiting for.
-//!    It gives up if another cluster has taken the place of the first, or if an outage exceeds [`Observer::wait_limit`].
+//!    It gives up if another cluster has taken the place of the first, or if no node responds for as long as
+//!    [`Observer::wait_limit`].
 //!
 //! The clients send a [`Report`] to their shared [`Observer`] when they start, when a node responds, and when a
 //! connection fails. A "probe" is a connection attempt of the watch itself (`Servers::survey_by`). Its result is a
@@ -40,8 +41,10 @@ const RETRY_DELAY: Duration = Duration::from_millis(500);
 const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long failed connections are ignored while the cluster works. One of its brokers may be down for days.
 const FAILURE_COOLDOWN: Duration = Duration::from_secs(10);
-/// How long a command has after the limit for waits to end by itself, and to report what it has missed.
-const TIME_TO_REPORT: Duration = Duration::from_secs(2);
+/// How often the responses of the cluster are counted.
+const SILENCE_TICK: Duration = Duration::from_millis(100);
+/// The longest time without a response after which the watch checks whether the command is merely idle.
+const MAX_IDLE_TIME: Duration = Duration::from_secs(6);
 
 /// How long a request must wait before it is reported. A new leader is usually elected sooner.
 const SLOW_CALL: Duration = Duration::from_secs(3);
@@ -81,13 +84,15 @@ pub struct Watch {
     limit: Duration,
 }
 
-/// The state that [`Watch::report_outage`] and [`report_waits`] share.
+/// The state that [`Watch::report_outage`], [`report_waits`] and [`await_silence`] share.
 #[derive(Default)]
 struct Outage {
     /// Signals that slow requests have revealed an outage, although no connection has failed.
     suspected: Notify,
     /// When a probe last found the cluster unreachable.
     last_unreachable: Mutex<Option<Instant>>,
+    /// The lines that the user has seen about the current outage.
+    reported: Mutex<Vec<String>>,
 }
 
 impl Outage {
@@ -144,6 +149,7 @@ impl Watch {
             gave_up = outages => gave_up,
             never = report_waits(&observer, &servers, &outage, notify) => match never {},
             gave_up = checks => gave_up,
+            gave_up = await_silence(&observer, &servers, &outage) => gave_up,
             gave_up = await_other_cluster(&observer, &servers) => gave_up,
         }
     }
@@ -165,7 +171,7 @@ impl Watch {
         loop {
             if let Some(rejection) = self.observer.rejected_credentials() {
                 let finding = Finding::Down(vec![rejection]);
-                return Err(self.give_up(&finding, servers, &reported, None));
+                return Err(give_up(&finding, servers, &self.observer, &reported, None));
             }
 
             // A probe that hangs must not delay the report, so until then each probe ends with the quiet period.
@@ -184,7 +190,7 @@ impl Watch {
                 return Ok(());
             }
             if finding.is_final() {
-                return Err(self.give_up(&finding, servers, &reported, None));
+                return Err(give_up(&finding, servers, &self.observer, &reported, None));
             }
 
             // The finding is reported once, when the quiet period ends, unless the deadline comes first.
@@ -204,14 +210,14 @@ impl Watch {
                 return Ok(());
             }
             if Instant::now() >= deadline {
-                return Err(self.give_up(&finding, servers, &reported, Some(self.limit)));
+                return Err(give_up(&finding, servers, &self.observer, &reported, Some(self.limit)));
             }
         }
     }
 
     /// Waits until a connection fails or an outage is suspected, and reports the outage once. Returns when the cluster
     /// has responded again and [`FAILURE_COOLDOWN`] has passed. Gives up if the brokers have never been reachable, which
-    /// suggests a wrong configuration, if the tunnel or proxy has rejected a password, or at the limit for waits.
+    /// suggests a wrong configuration, or if the tunnel or proxy has rejected a password.
     async fn report_outage(
         &mut self,
         servers: &Servers,
@@ -228,7 +234,6 @@ impl Watch {
         // the brokers at their advertised addresses.
         let never_worked = started.elapsed() < QUIET_PERIOD;
         let deadline = started + self.limit.max(QUIET_PERIOD);
-        let began = Instant::now();
         sleep(QUIET_PERIOD).await;
 
         let mut reported = Vec::new();
@@ -251,24 +256,15 @@ impl Watch {
 
             if reported.is_empty() {
                 reported = finding.lines();
+                outage.reported.lock().clone_from(&reported);
                 notify(&reported);
                 notify(&["no connection to the cluster, still trying".to_owned()]);
             }
             if is_misconfigured && Instant::now() >= deadline {
-                return Err(self.give_up(&finding, servers, &reported, Some(self.limit)));
+                return Err(give_up(&finding, servers, &self.observer, &reported, Some(self.limit)));
             }
 
             let mut retry_at = Instant::now() + QUIET_PERIOD;
-            if let Some(limit) = self.observer.wait_limit().map(|limit| limit + TIME_TO_REPORT) {
-                if began.elapsed() >= limit {
-                    let why = format!(
-                        "no connection to the cluster for {}",
-                        humantime::format_duration(self.limit)
-                    );
-                    return Err(GaveUp::after_working(why));
-                }
-                retry_at = retry_at.min(began + limit);
-            }
             if is_misconfigured {
                 retry_at = retry_at.min(deadline);
             }
@@ -286,28 +282,6 @@ impl Watch {
         sleep(FAILURE_COOLDOWN).await;
         self.discard_reports();
         Ok(())
-    }
-
-    /// Builds the final message: the lines of the finding that have not been `reported` yet, and advice. `waited` is the
-    /// limit that has run out, or `None` if waiting cannot help.
-    fn give_up(&self, finding: &Finding, servers: &Servers, reported: &[String], waited: Option<Duration>) -> GaveUp {
-        let mut lines = finding.lines();
-        lines.retain(|line| !reported.contains(line));
-        let why = match waited {
-            Some(time) => format!(
-                "no connection to the cluster after {}",
-                humantime::format_duration(time)
-            ),
-            None => "cannot connect to the cluster".to_owned(),
-        };
-        lines.push(match advice(finding, servers, &self.observer.route()).as_str() {
-            "" => why,
-            advice => format!("{why}: {advice}"),
-        });
-        GaveUp {
-            lines,
-            has_worked: false,
-        }
     }
 
     /// Drains the queue of reports. Clients keep adding to it during an outage, which may last for days.
@@ -339,13 +313,122 @@ impl Watch {
     }
 }
 
+/// Builds the final message: the lines of the finding that have not been `reported` yet, and advice. `waited` is the
+/// limit that has run out, or `None` if waiting cannot help.
+fn give_up(
+    finding: &Finding,
+    servers: &Servers,
+    observer: &Observer,
+    reported: &[String],
+    waited: Option<Duration>,
+) -> GaveUp {
+    let mut lines = finding.lines();
+    lines.retain(|line| !reported.contains(line));
+    let why = match waited {
+        Some(time) => format!(
+            "no connection to the cluster after {}",
+            humantime::format_duration(time)
+        ),
+        None => "cannot connect to the cluster".to_owned(),
+    };
+    lines.push(match advice(finding, servers, &observer.route()).as_str() {
+        "" => why,
+        advice => format!("{why}: {advice}"),
+    });
+    GaveUp {
+        lines,
+        has_worked: false,
+    }
+}
+
+/// Gives up once no node has responded for as long as [`Observer::wait_limit`], and ends the waits of all clients.
+async fn await_silence(observer: &Observer, servers: &Servers, outage: &Outage) -> GaveUp {
+    let last_finding = Mutex::new(None);
+
+    let limit = tokio::select! {
+        limit = count_silence(observer) => limit,
+        never = probe_while_idle(observer, servers, &last_finding) => match never {},
+    };
+    observer.give_up();
+
+    match last_finding.into_inner() {
+        Some(finding @ Finding::BrokersUnreachable { .. }) if observer.responses() == 0 => {
+            give_up(&finding, servers, observer, &outage.reported.lock(), Some(limit))
+        }
+        _ => {
+            let addresses: Vec<_> = servers.addresses.iter().map(ToString::to_string).collect();
+            let seconds = limit.as_secs();
+
+            GaveUp::after_working(format!(
+                "the cluster at {} has not responded for {seconds} s",
+                addresses.join(",")
+            ))
+        }
+    }
+}
+
+/// Returns the limit when it is reached. It counts ticks, so that the time does not count in which this process was
+/// suspended.
+async fn count_silence(observer: &Observer) -> Duration {
+    let mut responses = observer.responses();
+    let mut silence = Duration::ZERO;
+
+    loop {
+        sleep(SILENCE_TICK).await;
+        silence += SILENCE_TICK;
+
+        match observer.wait_limit() {
+            Some(limit) if observer.responses() == responses => {
+                if silence >= limit {
+                    return limit;
+                }
+            }
+            _ => {
+                responses = observer.responses();
+                silence = Duration::ZERO;
+            }
+        }
+    }
+}
+
+/// A command that sends no requests gets no responses either. So this asks all known nodes in its place.
+async fn probe_while_idle(observer: &Observer, servers: &Servers, last_finding: &Mutex<Option<Finding>>) -> ! {
+    loop {
+        let responses = observer.responses();
+        let limit = observer.wait_limit();
+        sleep(limit.map_or(POLL_INTERVAL, |limit| MAX_IDLE_TIME.min(limit / 4))).await;
+
+        let Some(limit) = limit else { continue };
+        while observer.responses() == responses {
+            let mut nodes = servers.clone();
+            nodes.addresses.extend(other_brokers(observer, servers));
+
+            let timeout = limit.min(PROBE_TIMEOUT + observer.time_to_connect());
+            match nodes.survey_by(&observer.route(), Instant::now() + timeout).await {
+                Finding::Up(_) => observer.note_response(),
+                finding => {
+                    *last_finding.lock() = Some(finding);
+                    sleep(RETRY_DELAY).await;
+                }
+            }
+        }
+    }
+}
+
+/// The brokers that the clients know, without the bootstrap servers.
+fn other_brokers(observer: &Observer, servers: &Servers) -> Vec<Address> {
+    let mut addresses = observer.known_brokers();
+    addresses.retain(|address| !servers.addresses.contains(address));
+
+    addresses
+}
+
 /// Probes the bootstrap servers. If none of them responds, also probes the other brokers that the clients know.
 pub(crate) async fn probe(observer: &Observer, servers: &Servers) -> Finding {
     let limit = QUIET_PERIOD + observer.time_to_connect();
     let finding = servers.survey_by(&observer.route(), Instant::now() + limit).await;
 
-    let mut addresses = observer.known_brokers();
-    addresses.retain(|address| !servers.addresses.contains(address));
+    let addresses = other_brokers(observer, servers);
     if !matches!(finding, Finding::Down(_)) || addresses.is_empty() {
         return finding;
     }
@@ -362,10 +445,7 @@ pub(crate) async fn probe(observer: &Observer, servers: &Servers) -> Finding {
 /// Ends a command whose clients would reconnect for ever, as librdkafka does, although their cluster has been replaced.
 async fn await_other_cluster(observer: &Observer, servers: &Servers) -> GaveUp {
     loop {
-        sleep(POLL_INTERVAL).await;
-        if !observer.take_other_cluster_sign() {
-            continue;
-        }
+        observer.other_cluster_sign().await;
 
         // Most commands end with the same error by themselves.
         sleep(POLL_INTERVAL).await;

@@ -222,6 +222,7 @@ impl ProducerTest {
             duration: options.duration,
             transaction: plan.transaction_ms.map(millis),
             stall_limit: Load::stall_limit(&plan.props, options.duration),
+            observer: plan.props.observer(),
         };
         let distinct_values = match options.seed {
             Some(_) => 0,

@@ -432,6 +432,17 @@ impl Admin {
         self.router.config().request_timeout
     }
 
+    /// The timeout of a fetch in which the broker may wait `max_wait` for records. Two attempts fit into the command's
+    /// limit for waits, unless that is very short.
+    pub(crate) fn fetch_timeout(&self, max_wait: Duration) -> Duration {
+        const MIN_TIME_TO_RESPOND: Duration = Duration::from_secs(1);
+
+        let wait_limit = self.observer().wait_limit().unwrap_or(Duration::MAX);
+        let time_to_respond = (wait_limit / 2).saturating_sub(max_wait).max(MIN_TIME_TO_RESPOND);
+
+        self.request_timeout().min(time_to_respond) + max_wait
+    }
+
     /// Describes a call that starts now, so its deadline is one timeout away.
     pub(crate) fn spec(&self, name: &'static str, target: Target) -> CallSpec {
         CallSpec {

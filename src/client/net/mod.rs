@@ -12,6 +12,7 @@
 //! | `node_check` | Verifies that a connection has reached the expected cluster and broker. |
 //! | `cluster_id` | Keeps a command on the cluster that it has reached first. |
 //! | [`reach`] | Reports to the command whether the cluster has responded yet. |
+//! | `wait_limit` | Limits all waits of a command together. |
 //! | [`probe`] | Finds out why a cluster does not respond. |
 //! | [`route`] | Opens TCP connections through the tunnels of `--via` and to the addresses of `--map`. |
 //! | [`relay`] | Adds TLS and SASL to the connections of librdkafka and `kt proxy`. |
@@ -44,3 +45,4 @@ pub mod router;
 pub(crate) mod socket_buffers;
 pub(crate) mod thread;
 pub mod view;
+mod wait_limit;

@@ -11,10 +11,10 @@
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use parking_lot::Mutex;
-use tokio::sync::mpsc;
+use tokio::sync::{Notify, mpsc};
 
 use crate::config::Address;
 use crate::diagnostics::dependencies::Need;
@@ -28,13 +28,11 @@ pub use crate::net::cluster_id::OnOtherCluster;
 use crate::net::metadata::Prefetch;
 use crate::net::probe::{FailedProbe, Refusal, Servers};
 use crate::net::route::Route;
+use crate::net::wait_limit::WaitLimit;
 use crate::too_old::MissingFeatures;
 
 /// With TLS and SCRAM, the first response on a new connection takes up to this many round trips.
 pub(crate) const ROUND_TRIPS_TO_CONNECT: u32 = 10;
-
-/// `--wait 0` asks for a single attempt to connect, and not for requests that fail at once.
-const MIN_WAIT_LIMIT: Duration = Duration::from_secs(2);
 
 /// An event that a client sends to the listener.
 #[derive(Debug)]
@@ -71,12 +69,9 @@ pub(crate) struct ObserverState {
     pub clusters: Mutex<Clusters>,
     /// Observers of one command and one cluster share this.
     cluster_ids: Mutex<Arc<ClusterIds>>,
-    /// Whether a connection has reached another cluster since the listener last asked.
-    has_met_other_cluster: AtomicBool,
-    /// See [`Observer::limit_waits`].
-    wait_limit: Mutex<Option<Duration>>,
-    /// When the latest pause ends that a broker has imposed for a quota.
-    throttled_until: Mutex<Option<Instant>>,
+    /// Signals that a connection has reached another cluster.
+    other_cluster_sign: Notify,
+    pub wait_limit: WaitLimit,
     /// The topics that the first Metadata request should also fetch.
     pub prefetch: Mutex<Option<Prefetch>>,
     /// The first server that rejected the credentials before any node had responded.
@@ -135,44 +130,13 @@ impl Observer {
     pub(crate) fn admit_cluster(&self, bootstrap: &[Address], address: &Address, id: &str) -> Result<(), ApiError> {
         let admitted = self.cluster_ids().admit(bootstrap, address, id);
 
-        admitted.inspect_err(|_| self.0.has_met_other_cluster.store(true, Ordering::Release))
+        admitted.inspect_err(|_| self.0.other_cluster_sign.notify_one())
     }
 
-    /// Whether a connection has been refused since the last call, because it led to another cluster.
+    /// Returns once a connection has been refused since the last call, because it led to another cluster.
     #[doc(hidden)]
-    pub fn take_other_cluster_sign(&self) -> bool {
-        self.0.has_met_other_cluster.swap(false, Ordering::AcqRel)
-    }
-
-    /// Sets how long the clients that are created from now on wait for a cluster that has stopped responding. It takes
-    /// the place of `default.api.timeout.ms`.
-    #[doc(hidden)]
-    pub fn limit_waits(&self, limit: Option<Duration>) {
-        *self.0.wait_limit.lock() = limit;
-    }
-
-    /// The limit of [`Self::limit_waits`]. It is never so short that a healthy cluster would miss it.
-    #[doc(hidden)]
-    pub fn wait_limit(&self) -> Option<Duration> {
-        let limit = (*self.0.wait_limit.lock())?;
-
-        Some(limit.max(MIN_WAIT_LIMIT + self.time_to_connect()))
-    }
-
-    /// Notes the `throttle_time_ms` of a response.
-    pub(crate) fn note_throttling(&self, time_ms: i32) {
-        if time_ms > 0 {
-            let end = Instant::now() + Duration::from_millis(time_ms.unsigned_abs().into());
-            let mut latest = self.0.throttled_until.lock();
-
-            *latest = latest.max(Some(end));
-        }
-    }
-
-    /// Until then, a broker is silent on purpose, so the time does not count against [`Self::wait_limit`].
-    #[doc(hidden)]
-    pub fn throttled_until(&self) -> Option<Instant> {
-        *self.0.throttled_until.lock()
+    pub async fn other_cluster_sign(&self) {
+        self.0.other_cluster_sign.notified().await;
     }
 
     /// Makes the client's first metadata request also fetch what `prefetch` names.

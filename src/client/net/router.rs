@@ -369,7 +369,9 @@ impl Router {
         let mut backoff = self.backoff().for_connecting();
 
         loop {
-            match until_deadline(spec.deadline, self.nodes.refresh(outdated, None)).await {
+            let refresh = until_deadline(spec.deadline, self.nodes.refresh(outdated, None));
+
+            match self.observer().unless_given_up(refresh).await.flatten() {
                 None => return Err(ApiError::unassigned(spec.name)),
                 Some(Ok(view)) => return Ok(view),
                 Some(Err(e)) if !e.is_retriable() => return Err(e),
@@ -411,8 +413,10 @@ impl Router {
         };
 
         let api = ApiRange::of::<R>().within(spec.versions);
-        self.call_with_retries(spec, api, &encode, &mut decode_and_judge)
-            .await?;
+        let call = self.call_with_retries(spec, api, &encode, &mut decode_and_judge);
+        let ended = self.observer().unless_given_up(call).await;
+        ended.unwrap_or_else(|| Err(ApiError::unassigned(spec.name)))?;
+
         last_response.ok_or_else(|| ErrorCode::UNKNOWN_SERVER_ERROR.into())
     }
 
@@ -513,6 +517,8 @@ impl Router {
         };
 
         let response = response.map_err(explain_if_too_old).map_err(Failure::of)?;
+        self.observer().note_response();
+
         Ok((response, version))
     }
 

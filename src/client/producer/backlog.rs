@@ -5,6 +5,7 @@
 use std::time::{Duration, Instant};
 
 use crate::config::millis;
+use crate::net::reach::Observer;
 use crate::props::Properties;
 
 /// The default of `delivery.timeout.ms`.
@@ -50,13 +51,15 @@ impl Backlog {
 #[doc(hidden)]
 #[derive(Debug)]
 pub struct StallTimer {
+    observer: Observer,
     acknowledged: u64,
     last_progress: Instant,
 }
 
 impl StallTimer {
-    pub fn start() -> Self {
+    pub fn start(observer: Observer) -> Self {
         Self {
+            observer,
             acknowledged: 0,
             last_progress: Instant::now(),
         }
@@ -69,9 +72,17 @@ impl StallTimer {
 
     /// Takes the current counts, and returns how long the producer has been stalled.
     pub fn update(&mut self, acknowledged: u64, waiting_records: usize) -> Duration {
-        if acknowledged != self.acknowledged || waiting_records == 0 {
-            self.acknowledged = acknowledged;
+        let has_progress = std::mem::replace(&mut self.acknowledged, acknowledged) != acknowledged;
+
+        // librdkafka's responses show only here.
+        if has_progress {
+            self.observer.note_response();
+        }
+        if has_progress || waiting_records == 0 {
             self.pause_until(Instant::now());
+        }
+        if let Some(end) = self.observer.throttled_until() {
+            self.pause_until(end);
         }
 
         self.last_progress.elapsed()

@@ -149,7 +149,7 @@ impl Producer {
                 flow.note_response(produced.backlog_bytes, produced.latency);
                 self.traffic
                     .count_response(produced.leader, produced.latency, results.throttle_time_ms);
-                self.admin.observer().note_throttling(results.throttle_time_ms);
+                self.admin.observer().note_throttled_response(results.throttle_time_ms);
                 results.batches
             }
             Err(rejection) => {

@@ -9,7 +9,7 @@
 
 use std::collections::VecDeque;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use kt_formats::wire::messages::share_fetch_response::PartitionData;
 use kt_formats::wire::messages::{ShareAcknowledgeRequest, ShareFetchRequest, ShareFetchResponse};
@@ -20,6 +20,7 @@ use tokio::task::JoinHandle;
 use super::batch::{ALL as ALL_OFFSETS, Acquired, ShareBatch};
 use super::results::{self, Results};
 use super::session::Session;
+use super::stall::Stall;
 use super::{Ack, AcquiredOffsets, ShareSettings, TopicIdPartition};
 use crate::admin::Admin;
 use crate::error::ApiError;
@@ -68,6 +69,7 @@ impl LeaderFetcher {
             unacknowledged: 0,
             should_commit: false,
             stopping: false,
+            stall: Stall::default(),
             inbox,
         };
         let task = tokio::spawn(worker.run());
@@ -99,6 +101,7 @@ struct Worker {
     unacknowledged: i64,
     should_commit: bool,
     stopping: bool,
+    stall: Stall,
     inbox: mpsc::UnboundedReceiver<Command>,
 }
 
@@ -157,6 +160,9 @@ impl Worker {
         match command {
             Some(Command::SetPartitions(topic_partitions)) => {
                 self.session.set_partitions(&topic_partitions);
+                if topic_partitions != self.topic_partitions {
+                    self.stall.end();
+                }
                 self.topic_partitions = topic_partitions;
             }
             Some(Command::Acknowledge(offsets, kind)) => {
@@ -211,9 +217,23 @@ impl Worker {
                 // The permit is not kept, because `deliver` sends one batch for each partition.
                 room = batches.reserve() => drop(room),
             }
+
+            let started = Instant::now();
             let fetched = self.fetch().await;
-            self.reconnect_if_retriable(fetched).await?;
+            match &fetched {
+                Ok(Some(e)) | Err(e) if e.is_retriable() => self.note_failure(started, e)?,
+                _ => self.stall.end(),
+            }
+            self.reconnect_if_retriable(fetched.map(drop)).await?;
         }
+    }
+
+    /// Fails once the leader's partitions have failed for as long as the command waits.
+    fn note_failure(&mut self, started: Instant, cause: &ApiError) -> Result<(), ApiError> {
+        let subject = || format!("broker {}", self.context.leader);
+
+        self.stall
+            .note_failure(self.context.admin.observer(), started, subject, cause)
     }
 
     /// Whether the task may send a ShareFetch now. If not, only a command can give it more to do.
@@ -249,8 +269,9 @@ impl Worker {
         self.context.leader_changes.send_modify(|count| *count += 1);
     }
 
-    /// Sends one ShareFetch with the pending acknowledgements, and delivers its records.
-    async fn fetch(&mut self) -> Result<(), ApiError> {
+    /// Sends one ShareFetch with the pending acknowledgements, and delivers its records. Returns a retriable error of a
+    /// partition, if there is one.
+    async fn fetch(&mut self) -> Result<Option<ApiError>, ApiError> {
         let conn = match self.conn.take() {
             Some(conn) if !conn.is_stale() => conn,
             _ => {
@@ -288,16 +309,23 @@ impl Worker {
             }
             ErrorCode::SHARE_SESSION_NOT_FOUND | ErrorCode::INVALID_SHARE_SESSION_EPOCH => {
                 self.session.reset();
-                return Ok(());
+                return Ok(None);
             }
             ErrorCode::SHARE_SESSION_LIMIT_REACHED => {
                 self.session.reset();
                 self.backoff.wait().await;
-                return Ok(());
+                return Ok(Some(ErrorCode::SHARE_SESSION_LIMIT_REACHED.into()));
             }
             code => return Err(ApiError::new(code, response.error_message.map(|m| m.to_string()))),
         }
-        self.deliver(response).await
+
+        let partitions = response.responses.iter().flat_map(|topic| &topic.partitions);
+        let failure = partitions
+            .map(|partition| ErrorCode::from(partition.error_code))
+            .find(|code| code.is_retriable());
+
+        self.deliver(response).await?;
+        Ok(failure.map(ApiError::from))
     }
 
     /// Reports the result of the acknowledgements that a ShareFetch has carried.
@@ -321,7 +349,7 @@ impl Worker {
         version: i16,
     ) -> Result<ShareFetchResponse, ApiError> {
         let wait = Duration::from_millis(u64::try_from(self.context.settings.max_wait_ms).unwrap_or(0));
-        let timeout = self.context.admin.request_timeout() + wait;
+        let timeout = self.context.admin.fetch_timeout(wait);
         let response = {
             let call = conn.call(request, version, timeout);
             tokio::pin!(call);
@@ -332,6 +360,9 @@ impl Worker {
                 }
             }
         };
+        let observer = self.context.admin.observer();
+        observer.note_throttled_response(response.throttle_time_ms);
+
         self.conn = Some(conn);
         Ok(response)
     }

@@ -9,6 +9,7 @@
 //! - `leader_fetcher`: one task per leader, which sends the requests
 //! - `batch`: [`ShareBatch`], the fetched records, read in place
 //! - `results`: [`Acknowledged`], the results of acknowledgements
+//! - `stall`: ends a consumer that only fails, if its command has a limit for waits
 //!
 //! ```no_run
 //! # async fn demo(connect: kt_client::ConnectConfig) -> Result<(), kt_client::ApiError> {
@@ -33,6 +34,7 @@ mod membership;
 mod results;
 mod session;
 mod settings;
+mod stall;
 
 use std::collections::{BTreeMap, HashMap};
 use std::ops::RangeInclusive;
@@ -53,10 +55,12 @@ use super::config::ConnectConfig;
 use super::error::ApiError;
 use super::topic_name;
 use crate::net::router::{Target, Verdict};
+use crate::wording;
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 use leader_fetcher::{Command, LeaderFetcher};
 use membership::{AssignedTopic, Membership};
+use stall::Stall;
 
 pub use batch::ShareBatch;
 pub use results::Acknowledged;
@@ -170,6 +174,7 @@ impl ShareConsumer {
             fetchers: HashMap::new(),
             batches,
             leader_changes: watch::channel(0).0,
+            stall: Stall::default(),
         };
         let driver = tokio::spawn(driver.run(inbox));
         Ok(Self {
@@ -273,6 +278,8 @@ struct Driver {
     batches: mpsc::Sender<Result<ShareBatch, ApiError>>,
     /// Incremented when a fetcher finds that one of its partitions has another leader.
     leader_changes: watch::Sender<u64>,
+    /// For the partitions without a leader.
+    stall: Stall,
 }
 
 impl Driver {
@@ -390,6 +397,16 @@ impl Driver {
             }
         }
 
+        if all_have_leaders {
+            self.stall.end();
+        } else {
+            let subject = || format!("a partition of {}", wording::list("topic", &self.topics));
+            let cause = ErrorCode::LEADER_NOT_AVAILABLE.into();
+
+            self.stall
+                .note_failure(self.admin.observer(), Instant::now(), subject, &cause)?;
+        }
+
         for leader in by_leader.keys() {
             if !self.fetchers.contains_key(leader) {
                 let fetcher = LeaderFetcher::start(self.fetcher_context(*leader));
@@ -433,7 +450,9 @@ impl Driver {
     #[boxed]
     async fn close(self) {
         let fetchers: Vec<LeaderFetcher> = self.fetchers.into_values().collect();
-        futures_util::future::join_all(fetchers.into_iter().map(LeaderFetcher::finish)).await;
+        let finished = futures_util::future::join_all(fetchers.into_iter().map(LeaderFetcher::finish));
+        self.admin.observer().unless_given_up(finished).await;
+
         self.membership.leave().await;
     }
 }

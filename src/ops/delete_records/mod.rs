@@ -108,7 +108,8 @@ impl Deletion {
             plan = plan.with_present(admin).await;
         } else if self.counts_records {
             // An error is ignored here, because the deletion reports what is wrong with a partition.
-            plan = plan.with_present(&admin.with_timeout(COUNT_TIMEOUT)).await;
+            let timeout = COUNT_TIMEOUT.min(admin.timeout() / 5);
+            plan = plan.with_present(&admin.with_timeout(timeout)).await;
         }
 
         if let Offsets::OfTopics {

@@ -14,6 +14,7 @@ use kt_client::producer::backlog::{self, StallTimer};
 use kt_client::producer::burst::BurstProducer;
 use kt_client::producer::statistics::{Obstacles, Statistics};
 use kt_client::props::Properties;
+use kt_client::reach::Observer;
 use tokio::sync::oneshot;
 
 pub(crate) use self::generator::Generator;
@@ -43,6 +44,8 @@ pub(crate) struct Load {
     pub transaction: Option<Duration>,
     /// How long records may wait without any acknowledgement. `None` sits out an outage until the duration is over.
     pub stall_limit: Option<Duration>,
+    /// That of the producers.
+    pub observer: Observer,
 }
 
 /// What a generator's thread leaves behind.
@@ -67,7 +70,6 @@ pub(crate) struct Running {
     gives_up_at: Option<Instant>,
     /// The acknowledged records at the last tick.
     acknowledged: u64,
-    last_progress: Instant,
     stall_timer: StallTimer,
     /// For how long the brokers had throttled the producers at the last tick, in all.
     throttled_ms: f64,
@@ -112,6 +114,7 @@ impl Load {
             gives_up_at: self
                 .total_duration()
                 .and_then(|duration| started.checked_add(duration.saturating_add(GRACE))),
+            stall_timer: StallTimer::start(self.observer.clone()),
             task: Arc::new(Task {
                 warmup_end_us: clock.micros_at(started + self.warmup),
                 load: self,
@@ -127,8 +130,6 @@ impl Load {
             threads: FuturesUnordered::new(),
             exits: Vec::new(),
             acknowledged: 0,
-            last_progress: started,
-            stall_timer: StallTimer::start(),
             throttled_ms: 0.0,
             longest_pause: Duration::ZERO,
             has_given_up: false,
@@ -205,7 +206,6 @@ impl Running {
     /// Waits a moment. Returns false once all records have their outcomes. Cancel safe.
     pub async fn tick(&mut self, longest: Duration, acknowledged: u64) -> bool {
         self.give_up_if_stalled(acknowledged);
-        self.give_up_if_late(acknowledged);
         let due = Instant::now() + longest;
 
         // A thread that has panicked leaves nothing.
@@ -217,50 +217,42 @@ impl Running {
         !self.has_ended()
     }
 
-    fn give_up_if_late(&mut self, acknowledged: u64) {
-        let now = Instant::now();
+    fn give_up_if_stalled(&mut self, acknowledged: u64) {
         let has_progress = std::mem::replace(&mut self.acknowledged, acknowledged) < acknowledged;
-        if has_progress {
-            self.last_progress = now;
-        }
-
-        let Some(limit) = self.gives_up_at.filter(|limit| *limit <= now) else {
-            return;
-        };
+        let overtime = self
+            .gives_up_at
+            .and_then(|at| Instant::now().checked_duration_since(at));
 
         // A cluster that makes progress is only slow. A transaction cannot be committed without some of its records.
-        if has_progress && self.task.load.transaction.is_none() {
+        if overtime.is_some() && has_progress && self.task.load.transaction.is_none() {
             self.producers.iter().for_each(|producer| producer.withdraw_unsent());
         }
 
+        self.pause_while_throttled();
+        let records: usize = self.producers.iter().map(|producer| producer.backlog().records()).sum();
+        // In overtime, a thread without records waits for the end of its transaction.
+        let waiting = records + usize::from(overtime.is_some());
+        let stalled = self.stall_timer.update(acknowledged, waiting);
+
         // One that makes none is down, and its records fail. `delivery.timeout.ms` would take minutes for that.
-        if now >= self.last_progress.max(limit) + STALL_TIMEOUT {
-            self.give_up(STALL_TIMEOUT);
+        let is_too_late = overtime.is_some_and(|overtime| overtime.min(stalled) >= STALL_TIMEOUT);
+        let is_stalled = self.task.load.stall_limit.is_some_and(|limit| stalled >= limit);
+
+        // Giving up is repeated, because a generator that was blocked adds the records that it held.
+        if is_too_late || is_stalled || self.has_given_up {
+            self.give_up(stalled);
         }
     }
 
-    fn give_up_if_stalled(&mut self, acknowledged: u64) {
-        let Some(limit) = self.task.load.stall_limit else {
-            return;
-        };
+    /// librdkafka shows throttling only in its statistics.
+    fn pause_while_throttled(&mut self) {
+        let obstacles = self.producers.iter().map(|producer| producer.obstacles());
+        let throttled_ms: f64 = obstacles.map(|obstacles| obstacles.throttle_ms).sum();
 
-        let throttled_ms: f64 = self
-            .producers
-            .iter()
-            .map(|producer| producer.obstacles().throttle_ms)
-            .sum();
         let new_ms = throttled_ms - std::mem::replace(&mut self.throttled_ms, throttled_ms);
         if new_ms > 0.0 {
             self.stall_timer
                 .pause_until(Instant::now() + Duration::from_millis(new_ms as u64));
-        }
-
-        let waiting = self.producers.iter().map(|producer| producer.backlog().records());
-        let stalled = self.stall_timer.update(acknowledged, waiting.sum());
-
-        // A generator that was blocked adds the records that it held.
-        if stalled >= limit || self.has_given_up {
-            self.give_up(limit);
         }
     }
 

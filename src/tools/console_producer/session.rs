@@ -562,9 +562,11 @@ async fn explain_slow_end(mut signal: ShutdownSignal, backlog: Backlog) -> ! {
     signal.requested().await;
     tokio::time::sleep(SLOW_END).await;
 
-    progress::tell(&format!(
-        "waiting for the {} already read; a second Ctrl-C ends at once, without saying which are written",
-        count(backlog.records(), "record")
-    ));
+    if !shutdown::has_given_up() {
+        progress::tell(&format!(
+            "waiting for the {} already read; a second Ctrl-C ends at once, without saying which are written",
+            count(backlog.records(), "record")
+        ));
+    }
     std::future::pending().await
 }

@@ -38,13 +38,9 @@ impl StallWatch {
         let (stop, stopped) = mpsc::channel();
 
         let watch = move || {
-            let mut timer = StallTimer::start();
+            let mut timer = StallTimer::start(observer);
 
             while stopped.recv_timeout(INTERVAL) == Err(RecvTimeoutError::Timeout) {
-                if let Some(end) = observer.throttled_until() {
-                    timer.pause_until(end);
-                }
-
                 let records = backlog.records();
                 let stalled = timer.update(acknowledged(), records + usize::from(awaits_coordinator.load(Relaxed)));
                 if stalled < limit {

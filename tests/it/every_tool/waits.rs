@@ -38,6 +38,7 @@ const READERS: &[(&str, &str)] = &[
     ("consume t -g drain --stop-at-end", "Fetch"),
     ("produce t -k k1 --tombstone", "Fetch"),
     ("perf-test consumer t", "Fetch"),
+    ("perf-test share-consumer t --timeout 600000", "ShareFetch"),
     ("perf-test e2e-latency t", "Fetch"),
 ];
 const PRODUCERS: &[(&str, &str)] = &[
@@ -122,11 +123,29 @@ fn a_partition_without_a_leader_ends_every_tool_that_needs_it() {
 
 #[test]
 fn fetches_that_fail_end_every_reader() {
-    let (user, _broker) = User::with_broker("--topic t:2");
+    let (user, _broker) = User::with_broker("--topic t:1");
     user.succeed(SETUP);
-    user.succeed("kt broker-ctl fail Fetch KAFKA_STORAGE_ERROR");
+    user.succeed("kt broker-ctl fail Fetch KAFKA_STORAGE_ERROR && kt broker-ctl fail ShareFetch KAFKA_STORAGE_ERROR");
 
     run_each(&user, READERS);
+}
+
+#[test]
+fn a_consumer_without_an_end_reads_a_partition_once_it_has_a_leader() {
+    let (user, _broker) = User::with_broker("--nodes 3");
+    user.succeed("kt topics create t --replica-assignment 1,3");
+    user.succeed("echo online | kt produce t -p 0 && echo offline | kt produce t -p 1 && kt broker-ctl stop 3");
+
+    let mut consumers = ["", "--from-time 1h"].map(|start| user.start(&format!("kt consume t -F -n 2 {start}")));
+    for consumer in &mut consumers {
+        consumer.wait_for("online");
+    }
+    user.succeed("kt broker-ctl restart 3");
+
+    for mut consumer in consumers {
+        consumer.wait_for("offline");
+        assert_eq!(consumer.finish().0, 0);
+    }
 }
 
 #[test]
@@ -158,6 +177,14 @@ fn a_change_that_gets_no_response_ends() {
             ("configs set t max.message.bytes=5000", "IncrementalAlterConfigs"),
         ],
     );
+}
+
+#[test]
+fn a_command_that_waits_for_its_input_has_no_outage() {
+    let (user, _broker) = User::with_broker("--topic t:1");
+
+    user.succeed("(echo 1; sleep 4; echo 2) | kt produce t --wait 2s");
+    assert_eq!(user.succeed("kt consume t"), "1\n2\n");
 }
 
 #[test]

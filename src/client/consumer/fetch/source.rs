@@ -192,9 +192,7 @@ impl BrokerFetcher {
 
         let request = request.with_max_bytes(self.size.response_bytes());
         let max_wait = Duration::from_millis(u64::try_from(request.max_wait_ms).unwrap_or(0));
-        let wait_limit = admin.observer().wait_limit().unwrap_or(Duration::MAX);
-        // Two attempts fit into the limit.
-        let timeout = admin.request_timeout().min(wait_limit / 2) + max_wait;
+        let timeout = admin.fetch_timeout(max_wait);
 
         let sent_at = Instant::now();
         let response = conn.call(&request, self.version, timeout).await;
@@ -220,7 +218,10 @@ impl BrokerFetcher {
 
     /// Starts or continues the warning about a quota if the response was throttled. Otherwise the warning ends.
     fn note_throttling(&mut self, response: &FetchResponse) {
-        self.context.admin.observer().note_throttling(response.throttle_time_ms);
+        self.context
+            .admin
+            .observer()
+            .note_throttled_response(response.throttle_time_ms);
         let earlier = self.throttle_warning.take();
 
         if response.throttle_time_ms > 0 {

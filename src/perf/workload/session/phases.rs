@@ -104,6 +104,7 @@ impl Session<'_> {
             duration: None,
             transaction: None,
             stall_limit: Load::stall_limit(&self.test.props.producer, None),
+            observer: self.test.props.producer.observer(),
         };
 
         let mut start = self.restart_measurements();
