@@ -33,14 +33,9 @@ impl Observer {
         *self.0.wait_limit.limit.lock() = limit;
     }
 
-    /// The limit of [`Self::limit_waits`]. It is never so short that a healthy cluster would miss it, and it is zero
-    /// after [`Self::give_up`].
+    /// The limit of [`Self::limit_waits`]. It is never so short that a healthy cluster would miss it.
     #[doc(hidden)]
     pub fn wait_limit(&self) -> Option<Duration> {
-        if *self.0.wait_limit.has_given_up.borrow() {
-            return Some(Duration::ZERO);
-        }
-
         let limit = (*self.0.wait_limit.limit.lock())?;
         Some(limit.max(MIN_WAIT_LIMIT + self.time_to_connect()))
     }
@@ -49,6 +44,10 @@ impl Observer {
     #[doc(hidden)]
     pub fn give_up(&self) {
         self.0.wait_limit.has_given_up.send_replace(true);
+    }
+
+    pub(crate) fn has_given_up(&self) -> bool {
+        *self.0.wait_limit.has_given_up.borrow()
     }
 
     /// Returns the future's output, or `None` after [`Self::give_up`].

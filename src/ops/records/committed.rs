@@ -3,6 +3,7 @@
 use std::collections::{BTreeSet, HashMap};
 
 use kt_client::admin::{Admin, IsolationLevel};
+use kt_client::consumer::Start;
 use kt_client::{ApiError, wording};
 use kt_formats::{TopicPartition, boxed};
 
@@ -35,7 +36,7 @@ pub async fn spans(range: Range, partitions: &mut Partitions, group: &str) -> Re
     };
 
     let (found, commits) = tokio::join!(with_ends.spans(partitions), fetch_commits(&admin, group));
-    let (mut spans, gaps) = found?;
+    let (mut spans, mut gaps) = found?;
     let commits = commits?;
 
     ensure_consumes(group, &commits, partitions)?;
@@ -43,6 +44,17 @@ pub async fn spans(range: Range, partitions: &mut Partitions, group: &str) -> Re
 
     let reset = partitions.props().get("auto.offset.reset");
     let resets_to_latest = reset.is_some_and(|reset| reset.eq_ignore_ascii_case("latest"));
+
+    if !range.stop_at_end {
+        let reset = if resets_to_latest {
+            Start::Latest
+        } else {
+            Start::Earliest
+        };
+        let start = |partition: &TopicPartition| commits.get(partition).map_or(reset, |commit| Start::Offset(*commit));
+
+        partitions.follow_when_available(&std::mem::take(&mut gaps), start);
+    }
 
     let mut without_commit = Vec::new();
     for span in &mut spans {

@@ -232,12 +232,19 @@ impl Partitions {
         self.scope = scope;
     }
 
+    /// Waits only a moment for the partitions without a leader, because the consumer will wait for them anyway.
+    pub fn defer_offline(&mut self) {
+        const MOMENT: Duration = Duration::from_millis(500);
+
+        self.timeouts.offline = self.timeouts.offline.min(MOMENT);
+    }
+
     /// Makes a consumer without an end read the partitions of these gaps from `start`, once they have a leader.
-    pub fn follow_when_available(&mut self, gaps: &[Gap], start: Start) {
+    pub fn follow_when_available(&mut self, gaps: &[Gap], start: impl Fn(&TopicPartition) -> Start) {
         let partitions = gaps.iter().flat_map(Gap::partitions);
 
         self.late
-            .extend(partitions.map(|partition| Assignment::new(partition.clone(), start)));
+            .extend(partitions.map(|partition| Assignment::new(partition.clone(), start(partition))));
     }
 
     /// Starts a consumer for these spans. With `has_end`, each span must have an end. Otherwise the consumer keeps

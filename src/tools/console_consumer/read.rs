@@ -169,6 +169,9 @@ impl<'a> Session<'a> {
                 }
 
                 let mut end = self.receive_all(&mut consumer).await;
+                if shutdown::has_given_up() && self.source.reading.extent.has_end() {
+                    self.report_unread(&mut consumer);
+                }
                 if matches!(end, End::Done) {
                     end = self.receive_hidden(&mut consumer).await.unwrap_or_else(|end| end);
                 } else if matches!(end, End::TimedOut) {
@@ -183,6 +186,14 @@ impl<'a> Session<'a> {
                 self.leave_group(consumer, end)
             }
             Err(end) => end,
+        }
+    }
+
+    /// Names the offsets of a range that are missing, because its cluster was given up.
+    fn report_unread(&mut self, consumer: &mut Consumer) {
+        for gap in consumer.give_up("the cluster does not respond") {
+            // The command fails anyway.
+            let _ = self.report(&gap);
         }
     }
 
@@ -286,9 +297,8 @@ impl<'a> Session<'a> {
         shutdown::report_progress(move || format!("{read} records were read, but their offsets may not be committed"));
 
         let closed = if self.has_given_up || shutdown::has_given_up() {
-            let observer = self.source.client.props.observer();
-            let limit = LAST_COMMIT_TIMEOUT + observer.time_to_connect();
-            consumer.close_at_exit_within(limit.min(observer.wait_limit().unwrap_or(limit)))
+            let time_to_connect = self.source.client.props.observer().time_to_connect();
+            consumer.close_at_exit_within(LAST_COMMIT_TIMEOUT + time_to_connect)
         } else {
             consumer.close_at_exit()
         };
@@ -442,21 +452,24 @@ impl<'a> Session<'a> {
 
     async fn find_spans(&mut self, topics: &[Topics], range: Range) -> Result<(Partitions, Vec<Span>), End> {
         let mut partitions = self.find_partitions(topics).await?;
+        if !range.stop_at_end {
+            partitions.defer_offline();
+        }
+
         let source = self.source;
         let (spans, gaps) = match &source.reading.from_group {
             Some(group) => self.find_unconsumed(&mut partitions, range, group).await?,
             None => range.spans(&mut partitions).await.map_err(failed)?,
         };
 
+        let has_limit = source.client.props.observer().wait_limit().is_some();
+        let is_last = matches!(source.reading.extent, Extent::Last { .. });
         let follows = !source.reading.extent.has_end();
-        let awaits_leaders =
-            follows && source.reading.from_group.is_none() && source.client.props.observer().wait_limit().is_none();
-        if awaits_leaders && matches!(source.reading.extent, Extent::Last { .. }) {
-            partitions.follow_when_available(&gaps, consumer::Start::Latest);
-        } else if awaits_leaders && !gaps.is_empty() {
+
+        if follows && !is_last && !gaps.is_empty() {
             // Nothing is skipped. The records before a start time are dropped as they arrive.
             let start = range.offset.map_or(consumer::Start::Earliest, consumer::Start::Offset);
-            partitions.follow_when_available(&gaps, start);
+            partitions.follow_when_available(&gaps, |_| start);
             return Ok((partitions, spans));
         }
 
@@ -465,10 +478,13 @@ impl<'a> Session<'a> {
             self.report(gap).map_err(End::Fatal)?;
         }
 
-        // A read without an end would go on for ever, and never come to report its failure.
-        if follows && !awaits_leaders && !gaps.is_empty() {
+        // The wait for the last records has used up the limit.
+        if follows && has_limit && !gaps.is_empty() {
             self.has_explained_emptiness = true;
             return Err(End::Done);
+        }
+        if follows {
+            partitions.follow_when_available(&gaps, |_| consumer::Start::Latest);
         }
 
         if partitions.lacks_records_since_time() && gaps.is_empty() && partitions.open_transactions().is_none() {

@@ -19,9 +19,10 @@ mod watch;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::mpsc::RecvTimeoutError;
 use std::task::{self, Poll};
 use std::thread::JoinHandle;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use parking_lot::{Mutex, MutexGuard};
 use rdkafka::consumer::{BaseConsumer, CommitMode, Consumer as _, ConsumerContext, RebalanceProtocol};
@@ -42,6 +43,7 @@ use crate::error::ApiError;
 use crate::diagnostics::dependencies::Need;
 use crate::librdkafka::produce::to_api_error;
 use crate::librdkafka::{self, Callbacks};
+use crate::net::reach::Observer;
 use crate::props::Properties;
 use crate::too_old;
 use kt_formats::TopicPartition;
@@ -56,6 +58,8 @@ const MAX_PARTITIONS_PER_REQUEST: usize = 1000;
 const MAX_KNOWN_BROKERS: usize = 10;
 /// How long Java's consumer waits when it closes.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(30);
+/// How often a member that is closing checks whether its cluster has been given up.
+const CLOSE_CHECK_INTERVAL: Duration = Duration::from_millis(100);
 /// The default of `auto.commit.interval.ms`.
 const DEFAULT_COMMIT_INTERVAL_MS: u64 = 5000;
 
@@ -489,7 +493,7 @@ impl Member {
     pub fn close(mut self) -> Result<(), ApiError> {
         let limit = self.close_timeout();
 
-        run_within(limit, move || self.commit_and_leave())
+        run_within(&self.props.observer(), limit, move || self.commit_and_leave())
     }
 
     /// Like [`Member::close`], for a process that is about to exit: does not wait for librdkafka's threads.
@@ -503,7 +507,7 @@ impl Member {
     }
 
     pub(crate) fn close_at_exit_within(mut self, limit: Duration) -> Result<(), ApiError> {
-        run_within(limit, move || {
+        run_within(&self.props.observer(), limit, move || {
             let committed = self.commit_and_leave();
 
             // The consumer is closed directly, because its `Drop` checks only every 100 ms whether closing is done.
@@ -552,19 +556,29 @@ impl Drop for Member {
 
 /// librdkafka's commit has no timeout, and never returns if its coordinator has died during an earlier commit. So the
 /// closing runs on a thread, which is left behind after `limit`.
-fn run_within(limit: Duration, close: impl FnOnce() -> Result<(), ApiError> + Send + 'static) -> Result<(), ApiError> {
+fn run_within(
+    observer: &Observer,
+    limit: Duration,
+    close: impl FnOnce() -> Result<(), ApiError> + Send + 'static,
+) -> Result<(), ApiError> {
     let (done, result) = std::sync::mpsc::channel();
     let thread = std::thread::Builder::new().name("kt-group-close".to_owned());
     thread
         .spawn(move || done.send(close()))
         .map_err(|e| ApiError::kafka(format!("Cannot start the thread that leaves the group: {e}")))?;
 
-    result.recv_timeout(limit).unwrap_or_else(|_| {
-        let seconds = limit.as_secs();
-        Err(ApiError::timeout(format!(
-            "the group's coordinator has not responded for {seconds} s"
-        )))
-    })
+    let started = Instant::now();
+    loop {
+        match result.recv_timeout(CLOSE_CHECK_INTERVAL) {
+            Ok(closed) => return closed,
+            Err(RecvTimeoutError::Timeout) if started.elapsed() < limit && !observer.has_given_up() => {}
+            Err(_) => {
+                let seconds = started.elapsed().as_secs();
+                let text = format!("the group's coordinator has not responded for {seconds} s");
+                return Err(ApiError::timeout(text));
+            }
+        }
+    }
 }
 
 fn commit_interval(props: &Properties) -> Duration {
