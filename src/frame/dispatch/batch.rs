@@ -1,7 +1,5 @@
 //! `kt batch`: runs the commands in a file over one set of connections.
 
-mod harms;
-
 use std::sync::Arc;
 
 use super::line::Meaning;
@@ -63,7 +61,7 @@ pub struct Args {
 }
 
 /// # Errors
-/// A line is no valid command or is known to do harm, in which case none runs, or a command fails.
+/// A line is no valid command, in which case none runs, or a command fails.
 pub fn run(ui: &mut Ui, session: &Session, args: &Args) -> CliResult {
     let (name, text) = match args.file.as_str() {
         "-" => (text::stdin::NAME, text::read_stdin()?),
@@ -80,18 +78,11 @@ pub fn run(ui: &mut Ui, session: &Session, args: &Args) -> CliResult {
 
     runtime::sharing(|| {
         check(&trials, &commands).map_err(refusal)?;
-        let removals = harms::AclRemovals::of(ui, session, &commands);
-        if !args.dry_run {
-            harms::check(ui, session, &commands, &removals).map_err(refusal)?;
-        }
 
         for (n, (line, words)) in commands.iter().enumerate() {
             ui.reset();
             session.options().hand_down(words, &mut ui.common);
             accepted_harms.iter().try_for_each(|id| ui.accept(id))?;
-
-            // In a dry run, the ACLs of the earlier lines are still there, too.
-            ui.acls_removed_by_batch = removals.after(if args.dry_run { 0 } else { *line });
 
             let end = match args.dry_run {
                 true => dry_run(ui, session, &trials, &format!("{name}, line {line}"), words),

@@ -74,7 +74,7 @@ pub(crate) fn run(ui: &mut Ui, session: &Session, words: &[String]) -> CliResult
 }
 
 /// Whether a command line may have been meant to change something. A mistyped command may have been meant as anything.
-pub(super) fn may_be_change(words: &[String]) -> bool {
+fn may_be_change(words: &[String]) -> bool {
     let line = match meaning(words) {
         Ok(Meaning::Command(line)) | Err(Refusal::Arguments(line, _)) => line,
         Ok(Meaning::Overview | Meaning::OverviewAsJson | Meaning::Version) => return false,

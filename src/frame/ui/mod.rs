@@ -102,10 +102,6 @@ pub struct Ui {
     hints: RefCell<IndexSet<String>>,
     /// The questions about harms that the user has answered with yes.
     accepted_questions: Arc<Mutex<IndexSet<String>>>,
-    /// See [`Ui::for_preview`].
-    found_harms: Option<kt_ops::harm::Found>,
-    /// The ACLs that other lines of a batch remove, each with the options that choose its cluster.
-    pub(crate) acls_removed_by_batch: Vec<(String, kt_client::admin::AclBinding)>,
 }
 
 /// Drops what nobody reads any more. A broken pipe would end the command with exit code 0.
@@ -162,8 +158,6 @@ impl Ui {
             held_sheets: None,
             hints: RefCell::default(),
             accepted_questions: Arc::default(),
-            found_harms: None,
-            acls_removed_by_batch: Vec::new(),
         }
     }
 
@@ -191,8 +185,6 @@ impl Ui {
             held_sheets: None,
             hints: RefCell::default(),
             accepted_questions: Arc::default(),
-            found_harms: None,
-            acls_removed_by_batch: Vec::new(),
         }
     }
 

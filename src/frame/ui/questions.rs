@@ -3,13 +3,12 @@
 use std::io::{self, BufRead, BufReader, IsTerminal, Write};
 use std::sync::Arc;
 
-use kt_client::admin::AclBinding;
-use kt_ops::harm::{Ask, Consent, Found, HarmId};
+use kt_ops::harm::{Ask, Consent, HarmId};
 
 use super::{Ui, progress, terminal};
 use crate::args::opts;
 use crate::process::system;
-use crate::{CliError, CliResult, Invocation};
+use crate::{CliError, CliResult};
 
 impl Ui {
     /// Whether `--yes` was given.
@@ -59,32 +58,9 @@ impl Ui {
             })
         });
 
-        let connection = self.connection();
-        let removals = self.acls_removed_by_batch.iter();
-        let on_this_cluster = removals.filter(|(cluster, _)| *cluster == connection);
-        let removed_acls = on_this_cluster.map(|(_, acl)| acl.clone()).collect();
-
         Consent::to(accepted)
             .asking(ask_once)
-            .with_removed_acls(removed_acls)
-            .with_connection(connection)
-            .collecting(self.found_harms.clone())
-    }
-
-    /// Returns a front that prints nothing, and adds harms to `found` instead of refusing them.
-    pub(crate) fn for_preview(&self, found: Found) -> Self {
-        let mut silent = Self::with_streams(Invocation::Kt, Box::new(io::sink()), Box::new(io::sink()));
-
-        silent
-            .connection_options_of_batch
-            .clone_from(&self.connection_options_of_batch);
-        silent.found_harms = Some(found);
-        silent
-    }
-
-    /// Pairs an ACL with the options that choose the cluster of the last command.
-    pub(crate) fn acl_on_cluster(&self, acl: AclBinding) -> (String, AclBinding) {
-        (self.connection(), acl)
+            .with_connection(self.connection())
     }
 
     /// Takes a value of `--accept`.

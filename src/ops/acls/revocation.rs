@@ -75,10 +75,6 @@ pub(super) fn check_denies<'a>(
 }
 
 pub(super) fn check_remaining(remaining: &[AclBinding], consent: &Consent) -> Result<(), Refused> {
-    let remaining: Vec<_> = remaining
-        .iter()
-        .filter(|acl| !consent.is_removed_by_batch(acl))
-        .collect();
     if remaining.is_empty() {
         return Ok(());
     }

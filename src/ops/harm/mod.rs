@@ -14,9 +14,6 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
 
-use kt_client::admin::AclBinding;
-use parking_lot::Mutex;
-
 pub use self::ids::HarmId;
 use crate::journal::Origin;
 use crate::operations::Command;
@@ -96,9 +93,6 @@ impl std::error::Error for Refused {}
 /// Puts a yes-or-no question to a person, and returns the answer.
 pub type Ask = Arc<dyn Fn(&str) -> bool + Send + Sync>;
 
-/// The harms that a [collecting](Consent::collecting) consent has let pass.
-pub type Found = Arc<Mutex<Vec<Harm>>>;
-
 /// The harms that the user accepts. By default there are none, and nobody to ask.
 #[derive(Clone, Default)]
 pub struct Consent {
@@ -106,9 +100,6 @@ pub struct Consent {
     ask: Option<Ask>,
     /// The options that choose the cluster, quoted for a shell.
     connection: String,
-    found: Option<Found>,
-    /// The ACLs that other lines of the same batch remove.
-    removed_acls: BTreeSet<AclBinding>,
 }
 
 impl Consent {
@@ -129,25 +120,6 @@ impl Consent {
     pub fn asking(mut self, ask: Option<Ask>) -> Self {
         self.ask = ask;
         self
-    }
-
-    /// Lets every harm pass, and adds those that the user has not accepted to `found`. This is only for a dry run, whose
-    /// caller then decides which of them need a permit.
-    #[must_use]
-    pub fn collecting(mut self, found: Option<Found>) -> Self {
-        self.found = found;
-        self
-    }
-
-    /// Names the ACLs that other lines of the same batch remove. It is no harm that this line leaves them.
-    #[must_use]
-    pub fn with_removed_acls(mut self, acls: BTreeSet<AclBinding>) -> Self {
-        self.removed_acls = acls;
-        self
-    }
-
-    pub(crate) fn is_removed_by_batch(&self, acl: &AclBinding) -> bool {
-        self.removed_acls.contains(acl)
     }
 
     /// Makes the commands in advice run on the cluster that these options choose. They are quoted already.
@@ -182,11 +154,6 @@ impl Consent {
         }
 
         harm.command = harm.command.map(|command| self.on_cluster(command));
-
-        if let Some(found) = &self.found {
-            found.lock().push(harm);
-            return Ok(());
-        }
 
         let question = format!("{}\n{}\nDo it anyway?", harm.effect, harm.advice());
         if self.ask.as_ref().is_some_and(|ask| ask(&question)) {

@@ -193,7 +193,7 @@ fn advice_acts_on_the_cluster_of_the_refused_command() {
 }
 
 #[test]
-fn a_batch_is_refused_before_its_first_line_unless_earlier_lines_may_remove_the_harm() {
+fn a_batch_stops_at_the_line_that_is_refused() {
     let (user, _broker) = User::with_broker("--topic t:1:1:cleanup.policy=compact");
     user.succeed("echo k:v | kt produce t -K :");
 
@@ -201,8 +201,12 @@ fn a_batch_is_refused_before_its_first_line_unless_earlier_lines_may_remove_the_
         "harmful",
         "topics create first\nconfigs set first segment.ms=1d\ntopics alter t --partitions 2",
     );
-    user.fail("kt batch harmful", "line 3: refused");
-    assert_eq!(user.succeed("kt topics list"), "t\n");
+    let said = user.fail("kt batch harmful", "--accept split-keys");
+    assert!(
+        said.contains("line 3: the command failed; 2 before it succeeded"),
+        "{said}"
+    );
+    assert_eq!(user.succeed("kt topics list"), "first\nt\n");
 
     user.write(
         "healthy",
@@ -211,25 +215,8 @@ fn a_batch_is_refused_before_its_first_line_unless_earlier_lines_may_remove_the_
     user.succeed("kt batch healthy");
 
     user.succeed("kt configs set t cleanup.policy=compact");
-    user.write("accepted", "topics create first\ntopics alter t --partitions 3");
+    user.write("accepted", "topics create second\ntopics alter t --partitions 3");
     user.succeed("kt batch accepted --accept split-keys");
-}
-
-#[test]
-fn a_batch_may_leave_an_acl_that_a_later_line_removes() {
-    let (user, _broker) = User::with_broker("");
-    let remove = |operation: &str| format!("acls remove t --allow-principal User:q --operation {operation} --yes\n");
-    user.succeed("kt acls add t --allow-principal User:q --operation Read,Write,All");
-
-    user.write("harmful", remove("Read") + &remove("Write"));
-    user.fail("kt batch harmful", "line 1: refused");
-
-    user.write("healthy", remove("Read") + &remove("All") + &remove("Write"));
-    user.succeed("kt batch healthy --dry-run");
-    assert_eq!(user.rows("kt acls list").len(), 3);
-
-    user.succeed("kt batch healthy");
-    assert!(user.rows("kt acls list").is_empty());
 }
 
 #[test]
