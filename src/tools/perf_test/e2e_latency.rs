@@ -240,13 +240,7 @@ pub(crate) async fn run(ui: &mut Ui, session: &Session, cluster: Choice, request
         let payload = Payload::Random(request.test.value);
         let load = Load {
             values: Values(&payload),
-            // Each key is one of 26 letters, repeated.
-            key_count: (request.test.key > 0).then_some(26),
-            records: Some(request.test.records.into()),
-            duration: None,
-            rate: None,
-            warmup: Duration::ZERO,
-            runs: request.judging.repeat,
+            has_keys: request.test.key > 0,
         };
         checks.before_writing(&request.test.topic, &load).await?;
     }

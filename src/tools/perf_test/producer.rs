@@ -395,20 +395,9 @@ pub(crate) async fn run(ui: &mut Ui, plan: Plan, conduct: Conduct) -> CliResult 
 }
 
 fn load<'a>(plan: &'a Plan, conduct: &Conduct) -> Load<'a> {
-    let options = &conduct.options;
-    let stage_rates = options.stages.iter().map(|stage| stage.from.max(stage.to));
-    let rate = stage_rates
-        .reduce(f64::max)
-        .or((plan.throughput >= 0.0).then_some(plan.throughput));
-
     Load {
         values: Values(&plan.payload),
-        key_count: options.keys.count(),
-        records: (plan.records != UNLIMITED).then_some(plan.records),
-        duration: options.duration,
-        warmup: options.warmup,
-        rate,
-        runs: conduct.judging.repeat,
+        has_keys: conduct.options.keys.count().is_some(),
     }
 }
 

@@ -106,25 +106,9 @@ pub(crate) async fn run(ui: &mut Ui, session: &Session, cluster: Choice, mut req
 }
 
 fn load(request: &WorkloadRequest) -> Load<'_> {
-    let workload = &request.workload;
-    let (duration, rate) = match &workload.pace {
-        Pace::Unlimited(duration) => (Some(*duration), None),
-        Pace::Search { .. } => (None, None),
-        Pace::Stages(stages) => (
-            Some(stages.iter().map(|stage| stage.duration).sum()),
-            stages.iter().map(|stage| stage.from.max(stage.to)).reduce(f64::max),
-        ),
-    };
-
     Load {
         values: live_data::Values(&request.values.payload),
-        key_count: workload.keys.count(),
-        records: workload.records,
-        // The duration only starts after a backlog has been built up and drained.
-        duration: duration.filter(|_| workload.backlog.is_none()),
-        rate,
-        warmup: workload.warmup,
-        runs: request.judging.repeat,
+        has_keys: request.workload.keys.count().is_some(),
     }
 }
 

@@ -67,7 +67,7 @@ impl Client {
             "",
         );
         assert_eq!(self.succeeds(&read, ""), "a\nb\n");
-        let perf = format!("perf-test producer --topic {topic} --num-records 100 --record-size 10 --throughput -1");
+        let perf = format!("perf-test producer {topic} --num-records 100 --record-size 10 --accept test-on-live-data");
         assert!(self.succeeds(&perf, "").contains("100 records sent"));
     }
 

@@ -147,7 +147,8 @@ fn tickets_come_from_a_keytab_or_a_cache() {
     let keytab = with_keytab("alice.keytab");
 
     client("kafka", &keytab).does_the_everyday_job("keytab");
-    let longer_than_a_session = "perf-test producer --topic keytab --num-records 40 --record-size 1 --throughput 10";
+    let longer_than_a_session =
+        "perf-test producer keytab -n 40 --record-size 1 --throughput 10 --accept test-on-live-data";
     assert!(
         client("kafka", &keytab)
             .succeeds(longer_than_a_session, "")

@@ -16,6 +16,18 @@ pub const ROWS: &[Row] = &[
         state: ENDS,
         healthy: "kt perf-test producer load -n 5 2>&1",
     },
+    // The healthy test has a consumer, and is repeated.
+    Row {
+        id: "test-on-live-data",
+        broker: "--topic orders:1 --topic load:1",
+        setup: r#"echo '{"id":1}' | kt produce orders
+            kt perf-test producer load -n 5
+            for topic in orders load; do kt consume $topic -g billing -n 1; done"#,
+        harmful: "kt perf-test producer orders -n 5",
+        has_dry_run: false,
+        state: ENDS,
+        healthy: "kt perf-test producer load -n 5 2>&1",
+    },
     // Compaction. The healthy test is repeated beside an application's group.
     Row {
         id: "test-on-live-data",

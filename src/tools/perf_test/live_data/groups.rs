@@ -43,8 +43,6 @@ pub(super) async fn find(admin: &Admin, topics: &[String], only: Option<&str>) -
     groups.retain(|group| only.is_none_or(|name| group.name == name));
     groups.retain(|group| !group.partitions.is_empty() && !is_named_like_a_test(&group.name));
     groups.retain(|group| group.members.is_empty() || has_foreign_members(group));
-    // The user has named this group for the test. Any other may wait for its application's first start.
-    groups.retain(|group| only.is_none() || !is_unused(group, &report));
 
     let stopped = groups.iter().filter(|group| group.members.is_empty());
     let queries: Vec<_> = stopped.map(|group| (group.name.clone(), None)).collect();
@@ -90,9 +88,14 @@ fn commits_in(topics: &[String], offsets: GroupOffsets) -> Vec<(TopicPartition, 
 }
 
 impl Applications {
+    /// The first group that has consumed anything, or has had a member.
+    pub fn first_used(&self) -> Option<&Group> {
+        self.groups.iter().find(|group| !is_unused(group, &self.report))
+    }
+
     /// What a test would do as a member of the first group.
     pub async fn harm_of_joining(&self, checks: &Checks, commits: bool) -> Option<Harm> {
-        let group = self.groups.first()?;
+        let group = self.first_used()?;
         let name = &group.name;
 
         let effect = if !group.members.is_empty() {

@@ -93,7 +93,7 @@ impl Checks {
         }
 
         match groups::find(&self.admin, topics, Some(group)).await {
-            Some(found) if found.groups.is_empty() => Ok(Some(NewGroup::new(&self.admin, group, topics))),
+            Some(found) if found.first_used().is_none() => Ok(Some(NewGroup::new(&self.admin, group, topics))),
             Some(found) => {
                 if let Some(harm) = found.harm_of_joining(self, commits).await {
                     self.consent.permit(harm)?;
@@ -144,7 +144,7 @@ impl Checks {
         props.set(registry::URL, registry::known_url(&self.props)?);
 
         let mut parts = vec![Part::Value];
-        if load.key_count.is_some() {
+        if load.has_keys {
             parts.push(Part::Key);
         }
 

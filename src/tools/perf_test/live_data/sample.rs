@@ -11,11 +11,11 @@ use super::{LOOKUP_TIMEOUT, Values};
 /// What the records show that no test has written.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Sample {
+    /// Whether any record could be read, also one of a test.
+    pub has_records: bool,
     pub has_foreign_records: bool,
     pub has_value_schema: bool,
     pub has_key_schema: bool,
-    /// The lowest of their keys that is a number, as the keys of tests are.
-    pub lowest_key: Option<u64>,
 }
 
 impl Sample {
@@ -28,12 +28,13 @@ impl Sample {
         let target = Target::of_client(props, &partition.topic);
         let mut records = target.sample_ends(extents, LOOKUP_TIMEOUT, Sampled::of).await;
 
+        let has_records = !records.is_empty();
         records.retain(|record| !record.is_from_test(values));
         Self {
+            has_records,
             has_foreign_records: !records.is_empty(),
             has_value_schema: records.iter().any(|record| record.has_value_schema),
             has_key_schema: records.iter().any(|record| record.has_key_schema),
-            lowest_key: records.iter().filter_map(|record| record.key_number).min(),
         }
     }
 }
@@ -43,7 +44,6 @@ struct Sampled {
     is_generated: bool,
     has_value_schema: bool,
     has_key_schema: bool,
-    key_number: Option<u64>,
 }
 
 impl Sampled {
@@ -58,7 +58,6 @@ impl Sampled {
             is_generated: is_generated(record),
             has_value_schema: has_value_header || record.value.and_then(plausible_schema_id).is_some(),
             has_key_schema: has_key_header || record.key.and_then(plausible_schema_id).is_some(),
-            key_number: record.key.and_then(|key| std::str::from_utf8(key).ok()?.parse().ok()),
         }
     }
 

@@ -1,6 +1,6 @@
-//! What a topic holds, and how it is cleaned up.
+//! What a topic holds.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use kt_client::ApiError;
 use kt_client::admin::{
@@ -32,10 +32,6 @@ impl Topic {
         &self.0.name
     }
 
-    pub fn partitions(&self) -> usize {
-        self.0.partitions.len()
-    }
-
     pub fn is_readable(&self) -> bool {
         self.allows(READ)
     }
@@ -45,6 +41,22 @@ impl Topic {
         let operations = self.0.authorized_operations;
 
         operations == i32::MIN || operations & operation != 0
+    }
+
+    /// Whether the topic is compacted or has a `retention.bytes`, or may be so.
+    pub async fn drops_records_for_new_ones(&self, admin: &Admin) -> bool {
+        if !self.allows(DESCRIBE_CONFIGS) {
+            return true;
+        }
+
+        let resources = [ConfigResource::new(ResourceType::Topic, self.name())];
+        let described = admin.describe_configs(&resources, DescribeConfigsOptions::default());
+        let Some((_, Ok(entries))) = described.await.pop() else {
+            return true;
+        };
+
+        let limits = Limits::of_entries(&entries);
+        limits.is_compacted || limits.retention_bytes.is_some()
     }
 
     /// The offsets of the partitions that have records.
@@ -66,38 +78,5 @@ impl Topic {
             (start < end).then_some((partition, start..end))
         });
         extents.collect()
-    }
-
-    pub async fn limits(&self, admin: &Admin) -> Limits {
-        if !self.allows(DESCRIBE_CONFIGS) {
-            return Limits::default();
-        }
-
-        let resources = [ConfigResource::new(ResourceType::Topic, self.name())];
-        let described = admin.describe_configs(&resources, DescribeConfigsOptions::default());
-        let Some((_, Ok(entries))) = described.await.pop() else {
-            return Limits::default();
-        };
-
-        Limits::of_entries(&entries)
-    }
-
-    /// The sizes of the partitions on disk, as far as the brokers tell them.
-    pub async fn sizes(&self, admin: &Admin) -> BTreeMap<TopicPartition, u64> {
-        let leaders = self.0.partitions.iter().filter_map(|info| info.leader.as_ref());
-        let brokers = BTreeSet::from_iter(leaders.map(|leader| leader.id));
-
-        let brokers: Vec<_> = brokers.into_iter().collect();
-
-        let mut sizes = BTreeMap::new();
-        for (_, dirs) in admin.describe_log_dirs(&brokers).await {
-            let replicas = dirs.into_iter().flatten().flat_map(|dir| dir.replicas);
-
-            for (partition, replica) in replicas.filter(|(partition, _)| *partition.topic == *self.name()) {
-                let size = sizes.entry(partition).or_insert(0);
-                *size = replica.size.unsigned_abs().max(*size);
-            }
-        }
-        sizes
     }
 }

@@ -282,7 +282,8 @@ fn a_healthy_mirror_is_verified_while_it_works() {
     sides.configure("replication.factor = 2\nsync.group.offsets.enabled = false");
 
     let mirror = sides.mirror();
-    let _writer = user.start("kt perf-test producer --topic t --num-records 1000000 --record-size 10 --throughput 200");
+    let _writer =
+        user.start("kt perf-test producer t -n 1000000 --record-size 10 --throughput 200 --accept test-on-live-data");
     wait_until(LIMIT, "it has checkpoints", || {
         sides.to.count("a.checkpoints.internal") > 0
     });
