@@ -105,3 +105,21 @@ fn each_plans_command_does_the_same_and_then_the_plan_is_refused() {
     }
     assert_eq!(user.succeed("kt consume t -p 1 -K : -H"), "a:b:k:it's\n".repeat(4));
 }
+
+#[test]
+fn an_old_value_is_not_sent_again_over_a_newer_one() {
+    let (user, _broker) = User::with_broker("--topic t:1:1:cleanup.policy=compact");
+    user.succeed("printf '%s\\n' ann:old bob:only ann:new | kt produce t -K :");
+    let console = Console::of(&user, "");
+
+    let (status, page) = console.post("record/send", "topic=t&partition=0&offset=0");
+    assert!(status == 409 && page.contains("overwritten-values"), "{page}");
+
+    for offset in [1, 1, 2] {
+        let shown = console
+            .post("record/send", &format!("topic=t&partition=0&offset={offset}"))
+            .1;
+        assert_eq!(console.post("record/send", &plan(&shown)).0, 200);
+    }
+    assert_eq!(user.succeed("kt consume t --latest"), "new\nonly\n");
+}

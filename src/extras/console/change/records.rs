@@ -133,7 +133,7 @@ pub(super) async fn produce(visit: &Visit) -> Result<Proposal, Failure> {
 
 /// The same bytes go to the same partition, with the time of now.
 pub(super) async fn send_again(visit: &Visit) -> Result<Proposal, Failure> {
-    let ((record, details), _) = record::read(visit, |raw, decoded| {
+    let ((record, offset, details), _) = record::read(visit, |raw, decoded| {
         let r = &raw.received;
         let is_exact = r
             .headers
@@ -151,12 +151,22 @@ pub(super) async fn send_again(visit: &Visit) -> Result<Proposal, Failure> {
                 .collect(),
         };
         let details = preview(&decoded.headers, decoded.key, decoded.value);
-        (is_exact.then_some(record), details)
+        (is_exact.then_some(record), r.offset, details)
     })
     .await?;
     let record = record
         .ok_or_else(|| Failure::invalid("The name of a header is not UTF-8. Use kt consume and kt produce for it."))?;
     let topic = record.partition.topic.clone();
+
+    if let Some(key) = &record.key {
+        let mut target = Target::new(&visit.cluster.admin().await?, &topic);
+        let checked = target.check_repetition(record.partition.partition, offset, key, record.value.as_deref());
+
+        if let Some(harm) = checked.await {
+            visit.consent().permit(harm)?;
+        }
+    }
+
     let read = visit
         .here(record::query(visit)?.raw_command())
         .option("jq", "del(.timestamp, .timestamp_type)");

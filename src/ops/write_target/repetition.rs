@@ -1,0 +1,79 @@
+//! Whether sending a record once more would put its key's old value over a newer one.
+
+use std::ops::ControlFlow;
+
+use kt_client::ApiError;
+
+use super::Target;
+use crate::harm::{Harm, HarmId};
+use crate::records::{Cause, Event, Gap, Range, Reader};
+
+impl Target {
+    /// Checks a record of the topic that is to be written to its partition again.
+    pub async fn check_repetition(
+        &mut self,
+        partition: i32,
+        offset: i64,
+        key: &[u8],
+        value: Option<&[u8]>,
+    ) -> Option<Harm> {
+        let limits = self.facts().await?.limits;
+        if !limits.is_compacted && !limits.is_assumed {
+            return None;
+        }
+
+        let topic = self.topic.clone();
+        let effect = match self.last_record(partition, offset, key).await {
+            Ok(Some((later, its_value))) if its_value.as_deref() != value => {
+                format!("the record would replace its key's newer value, at offset {later} of {topic}-{partition}")
+            }
+            Ok(_) => return None,
+            Err(e) => format!(
+                "kt cannot read whether topic {topic} has a newer value for the key ({})",
+                e.text()
+            ),
+        };
+
+        Some(Harm::new(
+            HarmId::OVERWRITTEN_VALUES,
+            effect,
+            "send the key's last record instead",
+        ))
+    }
+
+    /// Returns the offset and the value of the key's last record after `offset`.
+    async fn last_record(
+        &mut self,
+        partition: i32,
+        offset: i64,
+        key: &[u8],
+    ) -> Result<Option<(i64, Option<Vec<u8>>)>, ApiError> {
+        let mut partitions = self.partitions().await?;
+        partitions.retain(|number| number == partition);
+
+        let range = Range {
+            offset: Some(offset + 1),
+            ..Range::ALL
+        };
+        let mut reader = Reader::range(partitions, range).await?;
+        let mut last = None;
+
+        loop {
+            match reader.next().await? {
+                Event::Records(chunk) => {
+                    chunk.visit_raw(&mut |record| {
+                        if record.key == Some(key) {
+                            last = Some((record.offset, record.value.map(<[u8]>::to_vec)));
+                        }
+                        ControlFlow::Continue(())
+                    })?;
+                }
+                Event::Missing(Gap::Offsets {
+                    cause: Cause::Deleted, ..
+                }) => {}
+                Event::Missing(gap) => return Err(ApiError::kafka(gap.to_string())),
+                Event::End => return Ok(last),
+            }
+        }
+    }
+}
