@@ -9,6 +9,7 @@ use super::sample::Sampled;
 use super::{KeyLayout, Lookup, Outline, Partitioner, Target};
 use crate::harm::{Harm, HarmId};
 use crate::records::OwnedRecord;
+use crate::words::count;
 
 /// Where a compacted topic has its last keys.
 #[derive(Debug)]
@@ -167,6 +168,10 @@ impl KeyHomes {
 
     /// Checks a key that the `writer` places, which misses so many of the sampled keys.
     fn check_hashed(&self, topic: &str, key: &[u8], writer: KeyPlacement, missed_keys: usize) -> Option<Harm> {
+        if let Some(before) = self.partitions_before_growth(writer) {
+            return self.check_after_growth(topic, key, writer, before);
+        }
+
         // The sample also speaks for other keys if it shows the partitioner of the topic's producers, or if it is a part
         // of a larger topic and has more than a few stray keys.
         let is_split = match (self.homes.get(key), self.layout()) {
@@ -187,6 +192,54 @@ impl KeyHomes {
                  go to another partition, and would not replace its old value"
             ),
             self.safe_way(key),
+        ))
+    }
+
+    /// The lower number of partitions for which the writer's own partitioner explains the keys that it misses now.
+    fn partitions_before_growth(&self, writer: KeyPlacement) -> Option<usize> {
+        if self.fitting.is_some() {
+            return None;
+        }
+
+        let missed: Vec<_> = self
+            .homes
+            .iter()
+            .filter(|(key, homes)| !self.reaches(writer, key, homes))
+            .collect();
+        let explains = |partitions: &usize| {
+            missed.iter().all(|(key, homes)| {
+                let home = writer.partition(Some(key), *partitions);
+                home.is_some_and(|home| homes.contains(&home))
+            })
+        };
+
+        (1..self.partitions).find(explains)
+    }
+
+    fn check_after_growth(&self, topic: &str, key: &[u8], writer: KeyPlacement, before: usize) -> Option<Harm> {
+        let old_home = match self.homes.get(key) {
+            Some(homes) if self.reaches(writer, key, homes) => return None,
+            Some(homes) => *homes.first()?,
+            None if self.is_complete => return None,
+            None => writer.partition(Some(key), before)?,
+        };
+        if writer.partition(Some(key), self.partitions) == Some(old_home) {
+            return None;
+        }
+
+        Some(Harm::new(
+            HarmId::SPLIT_KEYS,
+            format!(
+                "the keys of the compacted topic {topic} are placed as for {}, but it has {} now. Since partitions \
+                 were added, a key goes to another partition, and does not replace an old value",
+                count(before, "partition"),
+                self.partitions
+            ),
+            format!(
+                "write the first such key with '-p {old_home}'. To move all keys for good, export the topic with \
+                 'kt consume -o jsonl', and import that into a new one with 'kt produce --input-format jsonl \
+                 --ignore-partitions'"
+            ),
         ))
     }
 
