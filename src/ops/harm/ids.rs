@@ -29,6 +29,8 @@ harms! {
         "writing a file, an import or a copy that is larger than the topic's `retention.bytes`";
     SPLIT_KEYS = "split-keys":
         "putting a key of a compacted topic into a second partition, where it no longer replaces its old value";
+    KEPT_VALUES = "kept-values":
+        "erasing a key with a tombstone although the topic may not be compacted, so that its values stay";
     MISSING_SCHEMA = "missing-schema":
         "writing text where consumers expect a schema, or where the schema has an encryption rule";
     WRONG_SCHEMA_ID = "wrong-schema-id":
@@ -40,7 +42,7 @@ harms! {
     MISSPELLED_NAME = "misspelled-name":
         "creating a topic or a group whose name looks like a slip for one that exists";
     TEST_ON_LIVE_DATA = "test-on-live-data":
-        "a performance test that breaks a topic's schema, or replaces, evicts or consumes an application's records";
+        "a performance test that breaks a topic's schema, writes among an application's records, or consumes them";
     UNNAMED_RETENTION = "unnamed-retention":
         "a change of configs that deletes records by a retention or a compaction that the command does not name";
     NO_CLEANUP = "no-cleanup":

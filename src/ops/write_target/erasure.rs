@@ -13,6 +13,7 @@ use kt_formats::record::Record;
 
 use super::{Limits, Target};
 use crate::harm::{Consent, Harm, HarmId, Refused};
+use crate::operations::Command;
 use crate::records::decode::plausible_schema_id;
 use crate::records::{Cause, Event, Gap, Range, Reader};
 use crate::time::short_duration;
@@ -27,6 +28,8 @@ pub struct KeySearch {
     partitions: BTreeMap<i32, bool>,
     /// The other encodings of the key, each with a partition in which it has a value.
     twins: BTreeSet<(Twin, i32)>,
+    /// A key with a value that differs only in whitespace, as the JSON of two serializers does.
+    respelled: Option<Vec<u8>>,
 }
 
 /// Another encoding of the same key, which is another key for Kafka.
@@ -113,8 +116,14 @@ impl KeySearch {
             } else {
                 self.twins.remove(&(twin, partition));
             }
+        } else if has_value && self.respelled.is_none() && without_whitespace(key).eq(without_whitespace(sought.key)) {
+            self.respelled = Some(key.to_vec());
         }
     }
+}
+
+fn without_whitespace(key: &[u8]) -> impl Iterator<Item = &u8> {
+    key.iter().filter(|byte| !byte.is_ascii_whitespace())
 }
 
 /// The tombstones for a key.
@@ -129,6 +138,30 @@ pub struct Erasure {
 }
 
 impl Target {
+    /// Objects to erasing a key from a topic that would keep its values. The search need not be made then.
+    pub async fn check_compaction(&mut self) -> Option<Harm> {
+        let limits = self.facts().await.map_or_else(Limits::assumed, |facts| facts.limits);
+        let topic = &self.topic;
+
+        if limits.is_assumed {
+            return Some(Harm::new(
+                HarmId::KEPT_VALUES,
+                format!(
+                    "kt cannot read whether topic {topic} is compacted, and only then does a tombstone erase a key"
+                ),
+                "ask for DescribeConfigs on the topic, or have its owner confirm that it is compacted",
+            ));
+        }
+
+        (!limits.is_compacted).then(|| {
+            Harm::new(
+                HarmId::KEPT_VALUES,
+                format!("topic {topic} is not compacted, so a tombstone would erase nothing, and consumers would get a null"),
+                "only retention and 'kt delete-records' remove its records. To write a null value, send a line with --null",
+            )
+        })
+    }
+
     /// Reads the whole topic, and reports how many of all its offsets are done.
     ///
     /// # Errors
@@ -265,18 +298,22 @@ impl Erasure {
             .collect()
     }
 
+    /// Set if no record has the key. Nothing is to be written then.
+    pub fn miss(&self) -> Option<Miss> {
+        let found = self.found.as_ref()?;
+
+        found.partitions.is_empty().then(|| Miss {
+            topic: self.topic.clone(),
+            respelled: found.respelled.clone(),
+        })
+    }
+
     /// The lines for the user, once the tombstones are written.
     pub fn notes(&self) -> Vec<String> {
-        let topic = &self.topic;
         let written = Vec::from_iter(self.partitions.iter().flatten());
         let mut notes = Vec::new();
 
         match &self.found {
-            Some(found) if found.partitions.is_empty() => {
-                return vec![format!(
-                    "note: no record of topic {topic} had this key; the tombstone is written all the same"
-                )];
-            }
             Some(found) => {
                 notes.push(format!("wrote a tombstone to {}", wording::list("partition", &written)));
 
@@ -307,6 +344,42 @@ impl Erasure {
             self.topic,
             twin.advice()
         ))
+    }
+}
+
+/// No record of the topic has the key.
+#[derive(Debug)]
+pub struct Miss {
+    topic: String,
+    respelled: Option<Vec<u8>>,
+}
+
+impl Miss {
+    /// Whether the topic has a key that only looks like another.
+    pub fn is_near(&self) -> bool {
+        self.respelled.is_some()
+    }
+}
+
+impl fmt::Display for Miss {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            f,
+            "no record of topic {} has this key, so no tombstone was written",
+            self.topic
+        )?;
+
+        if let Some(key) = &self.respelled {
+            let option = Command::default()
+                .option("key", String::from_utf8_lossy(key))
+                .to_string();
+            write!(
+                f,
+                "; the topic spells a key with other whitespace: {}",
+                option.trim_start()
+            )?;
+        }
+        Ok(())
     }
 }
 

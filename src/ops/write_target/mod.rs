@@ -13,6 +13,7 @@ mod key_layout;
 mod limits;
 mod name;
 mod placement;
+mod repetition;
 mod retention;
 mod sample;
 mod schema_ids;
@@ -29,7 +30,7 @@ use tokio::task::JoinHandle;
 
 pub use self::admission::Intent;
 pub use self::creation::Needs;
-pub use self::erasure::{Erasure, KeySearch};
+pub use self::erasure::{Erasure, KeySearch, Miss};
 pub use self::finding::Finding;
 use self::key_homes::KeyHomes;
 pub use self::key_layout::{KeyLayout, Partitioner};

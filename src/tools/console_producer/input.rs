@@ -27,7 +27,7 @@ pub(super) fn open(feed: &Feed, splitting: Splitting, props: &Properties, behavi
         Feed::Stdin => None,
         Feed::File(path) => Some(path),
         Feed::Files(paths) => return open_files(paths, props),
-        Feed::Tombstones => return Ok(open_nothing(props)),
+        Feed::Tombstones { .. } => return Ok(open_nothing(props)),
     };
 
     let name = path.map_or_else(|| stdin::NAME.to_owned(), |path| path.display().to_string());

@@ -54,6 +54,9 @@ pub(super) struct SyntaxArgs {
         conflicts_with_all = ["file", "files", "input_format", "record_delimiter", "failed_lines", "key_separator", "key_field", "key_column"]
     )]
     tombstone: bool,
+    /// With --tombstone, succeed also if no record has the key.
+    #[arg(long, requires = "tombstone")]
+    if_exists: bool,
     /// The timestamp of every record, such as 2026-11-21T09:00:00Z, '2h ago' or milliseconds since 1970.
     #[arg(long, value_name = "TIME", value_parser = parse_timestamp)]
     timestamp: Option<i64>,
@@ -101,7 +104,9 @@ fn parse_timestamp(text: &str) -> Result<i64, String> {
 impl SyntaxArgs {
     pub fn feed(&self) -> Feed {
         if self.tombstone {
-            return Feed::Tombstones;
+            return Feed::Tombstones {
+                if_exists: self.if_exists,
+            };
         }
 
         match (&self.input.file, &self.input.files[..]) {

@@ -23,7 +23,7 @@ pub(crate) static COMMAND: Command = Command {
             "Set the key, a header and the partition",
         ),
         (
-            "kt produce orders -k alice --tombstone",
+            "kt produce TOPIC -k alice --tombstone",
             "Erase a key from a compacted topic",
         ),
     ],

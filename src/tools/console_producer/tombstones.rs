@@ -5,7 +5,7 @@ use kt_frame::ui::progress::Work;
 use kt_frame::{CliError, CliResult, Ui};
 use kt_lines::format::Writer;
 use kt_lines::producer::{Fixed, Record};
-use kt_ops::write_target::{Erasure, Target};
+use kt_ops::write_target::{Erasure, Miss, Target};
 
 pub(super) async fn plan(
     ui: &Ui,
@@ -25,7 +25,9 @@ pub(super) async fn plan(
     }
 
     let mut target = Target::of_client(props, topic);
-    target.request_facts().await;
+    if let Some(harm) = target.check_compaction().await {
+        ui.consent().permit(harm)?;
+    }
 
     let bar = ui.progress(Work::Described(0));
     let show = |done, total| bar.describe(done, total, format!("searching {topic} for the key"));
@@ -33,6 +35,17 @@ pub(super) async fn plan(
     drop(bar);
 
     Ok(target.plan_erasure(search, fixed.partition, &ui.consent()).await?)
+}
+
+/// Ends a command whose key no record has. A key that was only mistyped must not count as erased.
+pub(super) fn report_miss(ui: &mut Ui, miss: &Miss, if_exists: bool) -> CliResult {
+    if miss.is_near() {
+        Err(CliError::failed(miss.to_string()))
+    } else if if_exists {
+        ui.print_err(&format!("note: {miss}"))
+    } else {
+        Err(CliError::failed(format!("{miss}; --if-exists makes that a success")))
+    }
 }
 
 /// Call this once the tombstones are written.

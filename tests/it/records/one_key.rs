@@ -34,17 +34,25 @@ fn a_tombstone_goes_to_each_partition_that_has_its_key() {
 }
 
 #[test]
-fn an_unseen_key_goes_where_the_partitioner_puts_it() {
+fn a_tombstone_is_written_only_if_it_erases_the_key() {
     let (user, _broker) = User::with_broker(&format!("{COMPACTED} --topic plain:6"));
-    let crc32 = "-X partitioner=consistent_random";
-    user.succeed(&format!(
-        "seq -f k%g:v 50 | kt produce t -K : && echo v | kt produce plain -k user42 {crc32}"
-    ));
+    user.succeed(r#"echo v | kt produce t -k '{"id": 42}' && echo v | kt produce plain -k user42"#);
 
-    user.warn(&format!("kt produce t -k user42 --tombstone {crc32}"), "no record");
+    user.fail("kt produce t -k user42 --tombstone", "--if-exists");
+    user.warn("kt produce t -k user42 --tombstone --if-exists", "no record");
+    user.fail("kt produce plain -k user42 --tombstone", "not compacted");
+    let said = user.fail(
+        r#"kt produce t -k '{"id":42}' --tombstone --if-exists"#,
+        "other whitespace",
+    );
+    assert_eq!(user.succeed("kt consume t && kt consume plain"), "v\nv\n");
 
-    assert_eq!(tombstones(&user, "user42"), user.succeed(r"kt consume plain -f '%p\n'"));
-    user.warn("kt produce plain -k user42 --tombstone", "not compacted");
+    let (_, option) = said.trim().rsplit_once("whitespace: ").unwrap();
+    for _repetition in 0..2 {
+        user.succeed(&format!("kt produce t {option} --tombstone"));
+    }
+    assert_eq!(user.succeed("kt consume t --latest"), "");
+
     user.fail("kt produce t -k '' --tombstone", "is a variable not set?");
     user.fail("kt produce missing -k user42 --tombstone", "there is no topic");
 }
@@ -60,9 +68,13 @@ fn a_key_is_not_erased_blindly() {
     user.warn("kt produce t -k 42 --tombstone --key-format long", "wrote a tombstone");
 
     user.succeed("kt acls add t --allow-principal 'User:*' --operation Write");
-    user.fail("kt produce t -k ann --tombstone", "cannot read all of topic t");
+    user.fail("kt produce t -k ann --tombstone", "whether topic t is compacted");
+    user.fail(
+        "kt produce t -k ann --tombstone --accept kept-values",
+        "cannot read all of topic t",
+    );
     user.warn(
-        "kt produce t -k ann --tombstone --accept split-keys",
+        "kt produce t -k ann --tombstone --accept kept-values,split-keys",
         "cannot tell whether",
     );
 }
@@ -94,6 +106,7 @@ fn a_key_is_erased_in_each_version_of_its_schema() {
         "2.avsc",
         r#"{"type":"record","name":"K","fields":[{"name":"id","type":"long"}]}"#,
     );
+    user.succeed("kt topics create users --config cleanup.policy=compact");
     let produce = format!(r#"kt produce users -k '{{"id":7}}' --schema-registry {registry}"#);
     user.succeed(&format!(
         "for n in 1 2; do echo v | {produce} --key-schema $n.avsc; done"

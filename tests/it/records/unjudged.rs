@@ -47,7 +47,7 @@ fn a_mistyped_filter_copies_nothing() {
 fn a_group_commits_nothing_by_a_mistyped_filter_or_expression() {
     let (user, _broker) = User::with_broker("--topic t:1");
     user.succeed(CUSTOMERS);
-    user.succeed("kt groups reset g --topic t --to-earliest --execute && kt produce t -k gone --tombstone");
+    user.succeed("kt groups reset g --topic t --to-earliest --execute && echo gone: | kt produce t -K : --null ''");
     let drain =
         "kt consume t -g g --stop-at-end --skip-message-on-error -X max.poll.records=1 -X auto.commit.interval.ms=10";
 
