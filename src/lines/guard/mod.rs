@@ -8,7 +8,6 @@ mod rereadable;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
 
 use kt_ops::harm::{Consent, Harm, HarmId, Refused};
 use kt_ops::operations::Command;
@@ -21,9 +20,6 @@ use crate::producer::{self, Blocks, Parser, Records, Sender, Skimmed};
 
 /// Retention deletes whole segments, and Kafka's smallest segment has this size.
 const SMALLEST_SEGMENT_BYTES: u64 = 1 << 20;
-/// A pipe that ends within this time is a load whose records are meant to stay. One that runs longer is a stream, and a
-/// topic with a size limit is meant to drop the old records of that.
-const LONGEST_LOAD: Duration = Duration::from_secs(3600);
 /// So many blocks are kept until the topic's configs arrive, and they are requested when half of them are there.
 const MAX_UNCOUNTED_BLOCKS: usize = 128;
 
@@ -59,7 +55,6 @@ pub struct Guard {
     is_file: bool,
     /// The size of the keys and values so far.
     bytes: u64,
-    started: Instant,
     placement: Placement,
     by_keys: Option<KeyPartitioner>,
     /// Whether `by_keys` rests on a source with one partition, which later records can disprove.
@@ -85,7 +80,6 @@ impl Guard {
             file: None,
             is_file: false,
             bytes: 0,
-            started: Instant::now(),
             placement: Placement::default(),
             by_keys: None,
             assumes_one_partition: false,
@@ -163,20 +157,16 @@ impl Guard {
         }
     }
 
-    /// Call this when the whole input has been written. Only now is it known that a pipe was no endless stream.
-    pub async fn check_end(&mut self) -> Result {
-        let is_load = self.started.elapsed() < LONGEST_LOAD;
-        if !is_load || self.bytes <= SMALLEST_SEGMENT_BYTES || !self.checks(HarmId::OVER_RETENTION) {
-            return Ok(());
+    /// Call this when the whole input has been written. A short pipe ends before the topic's configs have arrived.
+    pub async fn finish(&mut self) {
+        if self.bytes > SMALLEST_SEGMENT_BYTES
+            && self.checks(HarmId::OVER_RETENTION)
+            && let Some(facts) = self.target.facts().await
+            && self.retention(facts).is_too_large()
+        {
+            let topic = self.target.topic().to_owned();
+            self.target.report(Finding::Rolling { topic });
         }
-        let Some(facts) = self.target.facts().await else {
-            return Ok(());
-        };
-
-        if self.retention(facts).is_too_large() {
-            return Err(Error::Misfit(Box::new(self.target.overflow(&self.consent))));
-        }
-        Ok(())
     }
 
     /// Returns an error if the records must not be sent. It may change their partitions, and read ahead in `blocks`.

@@ -33,12 +33,6 @@ pub enum Finding {
     )]
     PlacedLikeTopic { topic: String },
     #[error(
-        "the input exceeded the retention.bytes of topic {topic}, so Kafka deletes its first records\n\
-         Let the topic keep them, and send them again if they are gone: {command}\n\
-         If only the newest records matter, add --accept over-retention."
-    )]
-    Overflowed { topic: String, command: Command },
-    #[error(
         "topic {topic} has message.timestamp.type=LogAppendTime, so the brokers would replace the timestamp; omit \
          --timestamp, or write to another topic"
     )]

@@ -13,7 +13,7 @@ use kt_formats::record::Compression;
 use kt_java::lang::now_ms;
 
 use super::{Facts, Finding, Limits, Lookup, Target, read_limits};
-use crate::harm::{Consent, Harm, HarmId};
+use crate::harm::{Harm, HarmId};
 use crate::operations::Command;
 use crate::time::short_duration;
 use crate::topics::description::partition_sizes;
@@ -263,22 +263,12 @@ impl Target {
         Some(self.harm_of_limit(HarmId::OVER_RETENTION, effect, RETENTION_BYTES))
     }
 
-    /// For records that were too large for `retention.bytes`, and have been sent.
-    pub fn overflow(&self, consent: &Consent) -> Finding {
-        Finding::Overflowed {
-            topic: self.topic.clone(),
-            command: consent.on_cluster(self.command_to_lift(RETENTION_BYTES)),
-        }
-    }
-
     fn harm_of_limit(&self, id: HarmId, effect: String, config: &str) -> Harm {
-        Harm::new(id, effect, "let the topic keep them").with_command(self.command_to_lift(config))
-    }
-
-    fn command_to_lift(&self, config: &str) -> Command {
-        Command::new("configs set")
+        let command = Command::new("configs set")
             .word(&self.topic)
-            .word(format!("{config}=-1"))
+            .word(format!("{config}=-1"));
+
+        Harm::new(id, effect, "let the topic keep them").with_command(command)
     }
 
     async fn expire(&mut self, retention_ms: i64, is_assumed: bool) -> Option<Harm> {

@@ -40,6 +40,15 @@ pub const ROWS: &[Row] = &[
         healthy: "kt produce same --input-format jsonl --file export",
     },
     Row {
+        id: "kept-values",
+        broker: "--topic t:1 --topic compacted:1:1:cleanup.policy=compact",
+        setup: "for topic in t compacted; do echo v | kt produce $topic -k ann; done",
+        harmful: "kt produce t -k ann --tombstone",
+        has_dry_run: false,
+        state: END_OFFSETS,
+        healthy: "kt produce compacted -k ann --tombstone",
+    },
+    Row {
         id: "missing-schema",
         broker: "--topic t:1",
         setup: "true",
@@ -235,20 +244,36 @@ fn a_file_is_refused_if_it_would_be_deleted_with_a_segment_that_is_nearly_full()
 }
 
 #[test]
-fn a_pipe_that_ends_after_overflowing_its_topic_fails() {
+fn a_pipe_that_overflows_its_topic_gets_a_note() {
     let (user, _broker) = User::with_broker("");
     user.succeed("kt topics create t --partitions 1 --config retention.bytes=1MiB --config segment.bytes=1MiB");
     let load = "seq -f %0999g 3000 | kt produce t";
 
-    user.succeed(&format!("{load} --accept over-retention && {load} -z zstd"));
-    user.fail(
-        &load.replace("produce", "console-producer"),
-        "deletes its first records",
-    );
-    let error = user.fail(load, "deletes its first records");
+    for silent in ["--accept over-retention", "-z zstd"] {
+        assert_eq!(user.succeed(&format!("{load} {silent} 2>&1")), "");
+    }
+    user.warn(&load.replace("produce", "console-producer"), "drops its oldest records");
+    user.warn(load, "drops its oldest records");
+}
 
-    let advice = error.lines().find_map(|line| line.split_once("if they are gone: "));
-    user.succeed(&format!("{} && {load}", advice.unwrap().1));
+#[test]
+fn a_refusal_names_the_growth_of_a_compacted_topic() {
+    let (user, _broker) = User::with_broker("--topic t:1:1:cleanup.policy=compact");
+    user.succeed("seq -f k%g:old 200 | kt produce t -K : && kt topics alter t --partitions 3 --accept split-keys");
+
+    let said = user.fail("seq -f k%g:new 20 | kt produce t -K :", "partitions were added");
+    assert!(said.contains("'-p 0'"), "{said}");
+    user.succeed("seq -f k%g:new 20 | kt produce t -K : -p 0");
+
+    user.succeed(
+        "kt topics create moved -p 3 --config cleanup.policy=compact && \
+         kt consume t -o jsonl | kt produce moved --input-format jsonl --ignore-partitions && \
+         seq -f k%g:newer 200 | kt produce moved -K :",
+    );
+    assert_eq!(
+        user.succeed("kt consume moved --latest | uniq -c | xargs"),
+        "200 newer\n"
+    );
 }
 
 #[test]
