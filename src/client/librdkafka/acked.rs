@@ -11,12 +11,12 @@ use tokio::sync::mpsc;
 
 use crate::error::ApiError;
 use crate::librdkafka::backlog::Backlog;
-use crate::librdkafka::doubts::check_acknowledged;
+use crate::librdkafka::destination::batch_bytes;
 use crate::librdkafka::produce::{
-    Destination, OutgoingRecord, ProducerCallbacks, SendRules, enqueue, flush, to_api_error,
+    Destination, OutgoingRecord, ProducerCallbacks, SendRules, check_acknowledged, enqueue, flush, to_api_error,
 };
 use crate::librdkafka::producer::send_one_request_at_a_time;
-use crate::librdkafka::{self, partitioner::Partitioner};
+use crate::librdkafka::{self, DataConfig, partitioner::Partitioner};
 use crate::props::Properties;
 
 /// The outcome of a record.
@@ -75,31 +75,42 @@ impl AckedProducer {
     /// # Errors
     /// Kafka's `ConfigException`, or librdkafka's error for a setting.
     pub fn new(props: &Properties) -> Result<(Self, Reports), ApiError> {
-        let mut config = librdkafka::producer(props)?;
-        send_one_request_at_a_time(&mut config);
         let (report_sender, reports) = mpsc::unbounded_channel();
+
+        Ok((Self::create(librdkafka::producer(props)?, report_sender)?, reports))
+    }
+
+    fn create(mut config: DataConfig, report_sender: mpsc::UnboundedSender<Report>) -> Result<Self, ApiError> {
+        send_one_request_at_a_time(&mut config);
 
         let context = Context::new(config.context()?, SendRules::new(&mut config), report_sender.clone());
         let inner = config.create(context, |producer: &ThreadedProducer<Context, Partitioner>| {
             producer.client()
         })?;
 
-        let producer = Self {
+        Ok(Self {
             inner: Arc::new(inner),
             report_sender,
-        };
-        Ok((producer, reports))
+        })
     }
 
-    /// Keeps batches within the limit of a topic. To be called before the first record.
-    pub fn fit_batches(&self, destination: Destination) {
-        let rules = self.inner.context().rules();
-        rules.fit_batches(self.inner.client(), destination);
+    /// Replaces the client if its batches could exceed the limit of a topic. To be called before the first record, and
+    /// with the properties of [`Self::new`]. An earlier [`Self::backlog`] does not see the new client.
+    ///
+    /// # Errors
+    /// Those of [`Self::new`].
+    pub fn fit_batches(&mut self, props: &Properties, destination: Destination) -> Result<(), ApiError> {
+        let mut config = librdkafka::producer(props)?;
+
+        if batch_bytes(&config) > destination.fit_batches(&mut config) {
+            *self = Self::create(config, self.report_sender.clone())?;
+        }
+        Ok(())
     }
 
     /// Queues a record, blocking while the buffer is full. Its report carries `tag`.
     pub fn send(&self, record: OutgoingRecord<'_>, tag: usize) {
-        if let Err(e) = enqueue(&self.inner, &record, record.headers, tag) {
+        if let Err(e) = enqueue(&self.inner, &record, record.headers, tag, &|| false) {
             let result = Err(e);
             // Fails only if the receiver of the reports has been dropped.
             let _ = self.report_sender.send(Report { tag, result });

@@ -104,6 +104,7 @@ impl BulkProducer {
         // `config` still has Java's defaults, and `restore` goes back to librdkafka's. It must follow `SendRules::new`,
         // which changes `config` for kt's partitioner: if that partitioner is not used, those changes are undone too.
         own_defaults::restore(&mut config);
+        destination.fit_batches(&mut config);
         let buffer = replace_queue_limits(&mut config)?;
 
         // A statistics report has a section for each partition. The interval is therefore 2 ms for each partition, so
@@ -118,7 +119,6 @@ impl BulkProducer {
         config.rdkafka.set("allow.auto.create.topics", "false");
 
         let producer = Self::create(&config, rules, partitioning, topic, EventSinks::new(buffer, reports))?;
-        producer.fit_batches(destination);
         producer.wait_for_connections();
 
         if props.contains_key("transactional.id") {
@@ -167,11 +167,6 @@ impl BulkProducer {
             topic_name: topic.to_owned(),
             sinks,
         })
-    }
-
-    /// Keeps batches within the limit of a topic. To be called before the first record.
-    fn fit_batches(&self, destination: Destination) {
-        self.rules().fit_batches(self.inner.client(), destination);
     }
 
     /// Rejects the records that are too large, and converts the others to librdkafka's messages. Blocks until the

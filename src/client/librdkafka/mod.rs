@@ -17,15 +17,13 @@
 //! - `membership` joins a group for kt's own consumer. `consume` is a whole consumer, and `unread` and `by_duration`
 //!   add what it lacks compared with Java's.
 //! - There are three producers: `produce` reports failures, `acked` reports every record, and `bulk` serves load tests.
-//!   They share `destination`, `partitioner`, `batch_size`, `topic` and `backlog`. `statistics` sums up librdkafka's
-//!   metrics, and `doubts` keeps it from losing or doubling a batch.
+//!   They share `destination`, `partitioner`, `topic` and `backlog`. `statistics` sums up librdkafka's metrics.
 #![allow(unsafe_code, reason = "it calls librdkafka")]
 
 #[doc(hidden)]
 pub mod acked;
 #[doc(hidden)]
 pub mod backlog;
-pub(crate) mod batch_size;
 #[doc(hidden)]
 pub mod bulk;
 mod by_duration;
@@ -33,7 +31,6 @@ mod by_duration;
 pub mod consume;
 mod consumer;
 pub(crate) mod destination;
-mod doubts;
 mod local;
 #[doc(hidden)]
 pub mod membership;
@@ -81,7 +78,6 @@ use kt_formats::TopicPartition;
 
 pub use consumer::consumer;
 pub(super) use consumer::exclude_internal_topics;
-use doubts::Doubts;
 pub use producer::producer;
 pub use tunnel::Tunnelled;
 use tunnel::{Tunnel, TunnelSettings};
@@ -133,7 +129,6 @@ impl DataConfig {
             },
             assignment_failed: Arc::default(),
             first_assigned_at: Arc::default(),
-            doubts: None,
         })
     }
 
@@ -179,8 +174,6 @@ pub struct DataContext {
     /// Signals that a group member could not look up its start offsets. The error is in `callback_errors`.
     assignment_failed: Arc<Notify>,
     first_assigned_at: Arc<OnceLock<Instant>>,
-    /// Set only for a producer that accounts for each record.
-    doubts: Option<Arc<Doubts>>,
 }
 
 /// The errors that librdkafka's callbacks and the tunnel have seen, kept until the client asks for them.

@@ -9,6 +9,8 @@ use crate::config_def::{self, Client};
 use crate::error::ApiError;
 use crate::props::Properties;
 
+pub(super) const MAX_IN_FLIGHT: &str = "max.in.flight.requests.per.connection";
+
 /// Returns the configuration of a producer. As in Java, keys are hashed with murmur2, records without keys go to one
 /// random partition at a time, batches of up to 16 KiB wait for 5 ms, and the producer is idempotent unless other
 /// settings rule that out.
@@ -61,8 +63,6 @@ pub fn producer(props: &Properties) -> Result<DataConfig, ApiError> {
 /// librdkafka pipelines a partition's batches before the leader has acknowledged the first one. A leader that does not
 /// know the producer yet accepts the second batch after it has refused the first, which is then never written.
 pub(super) fn send_one_request_at_a_time(config: &mut DataConfig) {
-    const MAX_IN_FLIGHT: &str = "max.in.flight.requests.per.connection";
-
     let is_idempotent = config.rdkafka.get("enable.idempotence") == Some("true");
     if !is_idempotent || config.props.contains_key(MAX_IN_FLIGHT) {
         return;

@@ -13,6 +13,9 @@ const JAVA_DELIVERY_TIMEOUT: Duration = Duration::from_secs(120);
 /// A producer notices only periodically that records have expired. It knows better than a timer why they have.
 const FAILURE_REPORT_TIME: Duration = Duration::from_secs(5);
 
+/// A longer pause between two updates of a [`StallTimer`] means that this process did not run.
+const LONGEST_UPDATE_INTERVAL: Duration = Duration::from_millis(1500);
+
 /// A handle to a producer's queue. It does not keep the producer alive.
 pub struct Backlog {
     records: Box<dyn Fn() -> usize + Send + Sync>,
@@ -26,7 +29,8 @@ impl std::fmt::Debug for Backlog {
 }
 
 impl Backlog {
-    pub(crate) fn new(
+    #[doc(hidden)]
+    pub fn new(
         records: impl Fn() -> usize + Send + Sync + 'static,
         discard: impl Fn() + Send + Sync + 'static,
     ) -> Self {
@@ -54,6 +58,7 @@ pub struct StallTimer {
     observer: Observer,
     acknowledged: u64,
     last_progress: Instant,
+    last_update: Instant,
 }
 
 impl StallTimer {
@@ -62,6 +67,7 @@ impl StallTimer {
             observer,
             acknowledged: 0,
             last_progress: Instant::now(),
+            last_update: Instant::now(),
         }
     }
 
@@ -74,11 +80,14 @@ impl StallTimer {
     pub fn update(&mut self, acknowledged: u64, waiting_records: usize) -> Duration {
         let has_progress = std::mem::replace(&mut self.acknowledged, acknowledged) != acknowledged;
 
+        let was_suspended =
+            std::mem::replace(&mut self.last_update, Instant::now()).elapsed() > LONGEST_UPDATE_INTERVAL;
+
         // librdkafka's responses show only here.
         if has_progress {
             self.observer.note_response();
         }
-        if has_progress || waiting_records == 0 {
+        if has_progress || was_suspended || waiting_records == 0 {
             self.pause_until(Instant::now());
         }
         if let Some(end) = self.observer.throttled_until() {

@@ -31,7 +31,7 @@ const PRODUCER_STATE_LIFETIME: Duration = Duration::from_secs(23 * 60 * 60);
 const CLOCK_SKEW_MS: i64 = 60 * 60 * 1000;
 
 /// Whether a broker may have forgotten a producer whose last batch has this timestamp.
-pub(crate) fn is_too_old_for_producer_state(timestamp_ms: i64) -> bool {
+pub(super) fn is_too_old_for_producer_state(timestamp_ms: i64) -> bool {
     let age_ms = now_ms().saturating_sub(timestamp_ms);
     u128::try_from(age_ms).is_ok_and(|age_ms| age_ms > PRODUCER_STATE_LIFETIME.as_millis())
 }

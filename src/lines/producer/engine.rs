@@ -1,43 +1,56 @@
 //! One interface to librdkafka's producer and to kt's own.
+//!
+//! The console producers begin on librdkafka, if their topic suits it. Its delivery reports prove what has happened to
+//! each record only for as long as no batch fails. So kt's own producer takes over for good at the first failure, and
+//! before a record that the topic may reject.
 
+use std::collections::VecDeque;
 use std::fmt;
+use std::sync::{Arc, OnceLock};
 
 use kt_client::ApiError;
 use kt_client::backlog::Backlog;
-use kt_client::produce::{Destination, KeyAndValue, OutgoingRecord, Producer, TopicIdentity};
+use kt_client::produce::{self, Carried, Destination, KeyAndValue, OutgoingRecord, Producer, TopicIdentity};
 use kt_client::producer::record::{Failure, Receipt};
 use kt_client::producer::stream::{Settings, Stream};
 use kt_client::props::Properties;
 use kt_formats::TopicPartition;
 
 use super::sender;
-use crate::json_record::ByteHeaders;
 
-pub enum Engine {
-    /// For the console producers.
-    Librdkafka(Box<Renewable>),
-    Own(Box<Stream>),
+type Headers = [(Vec<u8>, Option<Vec<u8>>)];
+
+#[derive(Clone, Copy, Debug)]
+pub struct LibrdkafkaOptions {
+    /// Whether batches are only larger than Java's to make up for librdkafka's requests, which have one partition each.
+    pub batches_like_java: bool,
+    pub spreads_keyless: bool,
+    /// Whether a topic with many partitions may get a buffer for more records.
+    pub may_widen_buffer: bool,
 }
 
-/// A producer, and what its successor needs after a delivery timeout or a batch that must not be retried.
-#[derive(Debug)]
-pub struct Renewable {
-    current: Producer,
+/// What other threads see of librdkafka's producer.
+struct Handles {
+    backlog: Backlog,
+    acknowledged: Box<dyn Fn() -> u64 + Send + Sync>,
+}
+
+pub struct Engine {
     props: Properties,
-    spreads_keyless: bool,
-    destination: Option<(String, Destination)>,
-    identity: Option<TopicIdentity>,
-}
-
-impl Renewable {
-    fn prepare(&self) {
-        if self.spreads_keyless {
-            self.current.spread_keyless();
-        }
-        if let Some((topic, found)) = &self.destination {
-            self.current.keep_order(topic, *found);
-        }
-    }
+    topic: String,
+    own: Stream,
+    /// `None` if kt's own producer writes all records.
+    options: Option<LibrdkafkaOptions>,
+    /// The topic, if it was looked up for librdkafka.
+    found: Option<(Destination, TopicIdentity)>,
+    librdkafka: Option<Producer>,
+    handles: Arc<OnceLock<Handles>>,
+    has_handed_over: bool,
+    keeps_receipts: bool,
+    /// The records that librdkafka has left, and that the own producer does not have yet.
+    carried: VecDeque<Carried>,
+    /// Those of them that it could not take.
+    failures: Vec<Failure>,
 }
 
 impl fmt::Debug for Engine {
@@ -47,211 +60,273 @@ impl fmt::Debug for Engine {
 }
 
 impl Engine {
-    pub fn on_librdkafka(props: &Properties, spreads_keyless: bool) -> Result<Self, ApiError> {
-        Ok(Self::Librdkafka(Box::new(Renewable {
-            current: Producer::with_own_deadline(props)?,
+    /// `given` are the properties that the user has set.
+    pub fn new(props: &Properties, given: &Properties, settings: &sender::Settings) -> Result<Self, ApiError> {
+        // Both producers reject the same settings.
+        let effective = kt_client::librdkafka::producer(props)?.props;
+
+        let mut own = Stream::new(Settings::new(&effective, given)?, &settings.topic);
+        if settings.holds_back {
+            own.hold_back_after_failures();
+        }
+
+        Ok(Self {
             props: props.clone(),
-            spreads_keyless,
-            destination: None,
-            identity: None,
-        })))
+            topic: settings.topic.clone(),
+            own,
+            options: None,
+            found: None,
+            librdkafka: None,
+            handles: Arc::default(),
+            has_handed_over: false,
+            keeps_receipts: false,
+            carried: VecDeque::new(),
+            failures: Vec::new(),
+        })
     }
 
-    /// To be called before records are sent.
-    pub(super) fn renew_if_expired(&mut self) -> Result<(), ApiError> {
-        if let Self::Librdkafka(producer) = self
-            && producer.current.has_expired()
+    pub fn prefer_librdkafka(&mut self, options: LibrdkafkaOptions) {
+        self.options = Some(options);
+    }
+
+    pub fn prefers_librdkafka(&self) -> bool {
+        self.options.is_some()
+    }
+
+    /// librdkafka's producer, while it gets the records.
+    fn active(&self) -> Option<&Producer> {
+        if self.has_handed_over {
+            None
+        } else {
+            self.librdkafka.as_ref()
+        }
+    }
+
+    /// Starts the producer that suits the topic, and returns the number of its partitions.
+    pub(super) async fn find(&mut self) -> Result<usize, ApiError> {
+        if let Some(options) = self.options
+            && self.found.is_none()
         {
-            producer.current = producer.current.successor(&producer.props)?;
-            producer.prepare();
-            producer.current.send_carried_records();
+            let (destination, identity) = Destination::find_with_identity(&self.props, &self.topic).await?;
+
+            let mut fitted = destination;
+            if options.batches_like_java && destination.partitions() == 1 {
+                fitted = destination.with_default_batch_size();
+                self.own.batch_like_java();
+            }
+
+            if destination.suits_librdkafka() {
+                self.start_librdkafka(fitted, options)?;
+            }
+            self.found = Some((destination, identity));
+
+            if self.librdkafka.is_some() {
+                return Ok(destination.partitions());
+            }
+        }
+
+        self.own.connect().await
+    }
+
+    fn start_librdkafka(&mut self, destination: Destination, options: LibrdkafkaOptions) -> Result<(), ApiError> {
+        let mut props = self.props.clone();
+        if options.may_widen_buffer {
+            produce::widen_buffer(&mut props, destination);
+        }
+
+        let producer = Producer::new(&props, destination)?;
+        if options.spreads_keyless {
+            producer.spread_keyless();
+        }
+        if self.keeps_receipts {
+            producer.keep_receipts();
+        }
+
+        self.handles.get_or_init(|| Handles {
+            backlog: producer.backlog(),
+            acknowledged: Box::new(producer.acknowledged()),
+        });
+        self.librdkafka = Some(producer);
+        Ok(())
+    }
+
+    /// Whether the record can be sent without [`Self::hand_over`].
+    pub(super) fn takes(&self, record: &OutgoingRecord<'_>, headers: &Headers) -> bool {
+        !self.needs_handover() && self.suits_producer(record, headers)
+    }
+
+    fn suits_producer(&self, record: &OutgoingRecord<'_>, headers: &Headers) -> bool {
+        match (self.active(), &self.found) {
+            // librdkafka gives the name of a header back as a C string.
+            (Some(_), _) if headers.iter().any(|(name, _)| name.contains(&0)) => false,
+            (Some(_), Some((destination, _))) => !destination.may_reject(record, headers),
+            _ => true,
+        }
+    }
+
+    pub(super) fn needs_handover(&self) -> bool {
+        !self.carried.is_empty() || self.active().is_some_and(Producer::has_stopped)
+    }
+
+    /// Waits for librdkafka's records, and gives those that are left to the own producer. Cancel safe.
+    ///
+    /// # Errors
+    /// The own producer cannot connect. The records that were left have failed.
+    pub(super) async fn hand_over(&mut self) -> Result<(), ApiError> {
+        if let Some(producer) = self.active() {
+            let carried = producer.flush();
+            self.carried.extend(carried);
+
+            let connected = self.own.connect().await;
+            self.has_handed_over = true;
+
+            if let Err(e) = connected {
+                for carried in self.carried.drain(..) {
+                    let OutgoingRecord { key, value, .. } = carried.record();
+                    let failure = Failure::not_written(&self.topic, (key, value), carried.line, e.clone());
+                    self.failures.push(failure);
+                }
+                return Err(e);
+            }
+        }
+
+        while let Some(carried) = self.carried.front() {
+            self.own.send(carried.record(), &carried.headers(), carried.line).await;
+            self.carried.pop_front();
         }
         Ok(())
     }
 
-    /// Whether records wait for [`Self::renew_if_expired`].
-    pub(super) fn has_carried_records(&self) -> bool {
-        self.librdkafka().is_some_and(Producer::has_carried_records)
-    }
-
     /// Whether the broker has created the topic for this producer.
     pub fn is_topic_new(&self) -> bool {
-        match self {
-            Self::Librdkafka(producer) => producer.destination.as_ref().is_some_and(|(_, found)| found.is_new()),
-            Self::Own(stream) => stream.is_topic_new(),
-        }
+        self.own.is_topic_new() || self.found.as_ref().is_some_and(|(found, _)| found.is_new())
     }
 
     pub fn keep_receipts(&mut self) {
-        match self {
-            Self::Librdkafka(producer) => producer.current.keep_receipts(),
-            Self::Own(stream) => stream.keep_receipts(),
-        }
+        self.keeps_receipts = true;
+        self.own.keep_receipts();
     }
 
     pub fn take_receipts(&mut self) -> Vec<Receipt> {
-        match self {
-            Self::Librdkafka(producer) => producer.current.take_receipts(),
-            Self::Own(stream) => stream.take_receipts(),
-        }
-    }
+        let earlier = self.librdkafka.iter().flat_map(Producer::take_receipts);
 
-    /// `given` are the properties that the user has set.
-    pub fn own(props: &Properties, given: &Properties, topic: &str, holds_back: bool) -> Result<Self, ApiError> {
-        // Both producers reject the same settings.
-        let props = kt_client::librdkafka::producer(props)?.props;
-
-        let mut stream = Stream::new(Settings::new(&props, given)?, topic);
-        if holds_back {
-            stream.hold_back_after_failures();
-        }
-        Ok(Self::Own(Box::new(stream)))
-    }
-
-    /// For what only that one has, or needs.
-    pub fn librdkafka(&self) -> Option<&Producer> {
-        match self {
-            Self::Librdkafka(producer) => Some(&producer.current),
-            Self::Own(_) => None,
-        }
+        earlier.chain(self.own.take_receipts()).collect()
     }
 
     /// Whether a record of a transaction has failed.
     pub fn is_doomed(&self) -> bool {
-        match self {
-            Self::Librdkafka(producer) => producer.current.is_doomed(),
-            Self::Own(stream) => stream.is_doomed(),
-        }
+        self.own.is_doomed()
     }
 
     /// Commits or aborts the transaction, after a flush.
     pub async fn end_transaction(&mut self, commits: bool) -> Result<(), ApiError> {
-        match self {
-            Self::Librdkafka(producer) => producer.current.end_transaction(commits),
-            Self::Own(stream) => stream.end_transaction(commits).await,
-        }
+        self.own.end_transaction(commits).await
     }
 
-    /// Fits the batches and the buffer to the topic, and returns the number of its partitions.
-    pub(super) async fn find(&mut self, props: &Properties, settings: &sender::Settings) -> Result<usize, ApiError> {
-        let topic = &settings.topic;
-
-        match self {
-            Self::Librdkafka(producer) => {
-                let (mut found, identity) = Destination::find_with_identity(props, topic).await?;
-                if settings.may_batch_like_java && found.partitions() == 1 {
-                    found = found.with_default_batch_size();
-                }
-                if settings.may_widen_buffer {
-                    producer.current.widen_buffer(&mut producer.props, found)?;
-                }
-
-                producer.destination = Some((topic.clone(), found));
-                producer.identity = Some(identity);
-                producer.prepare();
-                Ok(found.partitions())
-            }
-            Self::Own(stream) => stream.connect().await,
-        }
-    }
-
-    pub(super) async fn send(&mut self, record: OutgoingRecord<'_>, headers: &ByteHeaders, line: u64) {
-        match self {
-            Self::Librdkafka(producer) => {
-                producer.current.timed(&[line], || {
-                    producer.current.send_line(record, headers, line);
-                    1
-                });
-            }
-            Self::Own(stream) => stream.send(record, headers, line).await,
+    pub(super) async fn send(&mut self, record: OutgoingRecord<'_>, headers: &Headers, line: u64) {
+        match self.active() {
+            Some(producer) => producer.send(record, headers, line),
+            None => self.own.send(record, headers, line).await,
         }
     }
 
     /// Returns how many it has taken.
     pub(super) async fn send_some(
         &mut self,
-        topic: &str,
         partition: Option<i32>,
         records: &[KeyAndValue<'_>],
         lines: &[u64],
         is_stopped: &dyn Fn() -> bool,
     ) -> usize {
-        match self {
-            Self::Librdkafka(producer) => {
-                let producer = &producer.current;
-                let is_over = || is_stopped() || producer.is_doomed() || producer.has_expired();
+        let Some(producer) = self.active() else {
+            return self.own.send_some(partition, records, lines).await;
+        };
 
-                producer.timed(lines, || {
-                    producer.send_lines(topic, partition, records, lines, &is_over)
-                })
-            }
-            Self::Own(stream) => stream.send_some(partition, records, lines).await,
-        }
+        let is_suited = |&&(key, value): &&KeyAndValue<'_>| {
+            let record = OutgoingRecord {
+                key,
+                value,
+                ..OutgoingRecord::default()
+            };
+            self.suits_producer(&record, &[])
+        };
+        let count = records.iter().take_while(is_suited).count();
+
+        producer.send_all(&self.topic, partition, &records[..count], &lines[..count], is_stopped)
     }
 
-    /// Returns false if there are failures to take or records to carry over before it can finish.
+    /// Returns false if there are failures to take or records to hand over before it can finish.
     pub(super) async fn flush(&mut self) -> bool {
-        match self {
-            Self::Librdkafka(producer) => {
-                producer.current.flush();
-                !producer.current.has_carried_records()
-            }
-            Self::Own(stream) => stream.flush().await,
-        }
+        let Some(producer) = self.active() else {
+            return self.carried.is_empty() && self.own.flush().await;
+        };
+
+        let carried = producer.flush();
+        self.carried.extend(carried);
+        self.carried.is_empty()
     }
 
     /// kt's own producer works while this waits. Cancel safe.
     pub async fn wait_for_failure(&mut self) {
-        match self {
-            Self::Librdkafka(producer) => producer.current.wait_for_failure().await,
-            Self::Own(stream) => stream.wait_for_failure().await,
+        match self.active() {
+            Some(producer) => producer.wait_for_failure().await,
+            None => self.own.wait_for_failure().await,
         }
     }
 
     pub(super) fn take_failures(&mut self) -> Vec<Failure> {
-        match self {
-            Self::Librdkafka(producer) => producer.current.take_failures(),
-            Self::Own(stream) => stream.take_failures(),
-        }
+        let mut failures = Vec::from_iter(self.librdkafka.iter().flat_map(Producer::take_failures));
+
+        failures.append(&mut self.failures);
+        failures.extend(self.own.take_failures());
+        failures
     }
 
     pub fn failed_partitions(&self) -> Vec<TopicPartition> {
-        match self {
-            Self::Librdkafka(producer) => producer.current.failed_partitions(),
-            Self::Own(stream) => stream.failed_partitions(),
-        }
+        let mut partitions = self.own.failed_partitions();
+        partitions.extend(self.librdkafka.iter().flat_map(Producer::failed_partitions));
+
+        partitions.sort();
+        partitions.dedup();
+        partitions
     }
 
-    /// On librdkafka, this takes a request.
+    /// After records on librdkafka, this takes a request.
     pub async fn was_topic_recreated(&self) -> bool {
-        match self {
-            Self::Librdkafka(producer) => match &producer.identity {
-                Some(identity) => identity.was_recreated().await,
-                None => false,
-            },
-            Self::Own(stream) => stream.was_topic_recreated(),
+        match (&self.librdkafka, &self.found) {
+            (Some(_), Some((_, identity))) => identity.was_recreated().await,
+            _ => self.own.was_topic_recreated(),
         }
     }
 
     pub fn backlog(&self) -> Backlog {
-        match self {
-            Self::Librdkafka(producer) => producer.current.backlog(),
-            Self::Own(stream) => stream.backlog(),
-        }
+        let counted = (self.own.backlog(), self.handles.clone());
+        let discarded = (self.own.backlog(), self.handles.clone());
+
+        let count = move || {
+            let (own, handles) = &counted;
+            own.records() + handles.get().map_or(0, |handles| handles.backlog.records())
+        };
+        let discard = move || {
+            let (own, handles) = &discarded;
+            own.discard();
+
+            if let Some(handles) = handles.get() {
+                handles.backlog.discard();
+            }
+        };
+        Backlog::new(count, discard)
     }
 
     pub fn acknowledged(&self) -> Box<dyn Fn() -> u64 + Send + Sync> {
-        match self {
-            Self::Librdkafka(producer) => Box::new(producer.current.acknowledged()),
-            Self::Own(stream) => Box::new(stream.acknowledged()),
-        }
+        let own = self.own.acknowledged();
+        let handles = self.handles.clone();
+
+        Box::new(move || own() + handles.get().map_or(0, |handles| (handles.acknowledged)()))
     }
 
     /// For a process that is about to exit.
     pub fn close(self) -> Result<(), ApiError> {
-        match self {
-            Self::Librdkafka(producer) => producer.current.close(),
-            Self::Own(_) => Ok(()),
-        }
+        self.librdkafka.map_or(Ok(()), Producer::close)
     }
 }

@@ -28,7 +28,7 @@ use kt_client::producer::record::FailedRecord;
 use kt_formats::text::Problem;
 
 pub use csv::{CellType, Csv, CsvError, EmptyCell, Fields, Layout as CsvLayout};
-pub use engine::Engine;
+pub use engine::{Engine, LibrdkafkaOptions};
 pub use failed_lines::{FailedLines, Origin, Saved, Spool};
 pub use failures::Failures;
 pub use input::{Blocks, Input};

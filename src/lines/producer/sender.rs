@@ -39,10 +39,6 @@ pub struct Settings {
     pub is_sync: bool,
     /// Whether no record may be written after an earlier one that has failed.
     pub holds_back: bool,
-    /// Whether batches are only larger than Java's to make up for librdkafka's requests, which have one partition each.
-    pub may_batch_like_java: bool,
-    /// Whether a topic with many partitions may get a buffer for more records.
-    pub may_widen_buffer: bool,
     /// Whether a failed lookup of the topic also fails the records that follow. Java's producer waits for each again.
     pub remembers_failed_lookup: bool,
     pub interrupt: Interrupt,
@@ -57,6 +53,8 @@ pub struct Sender {
     pub sent: Arc<AtomicU64>,
     /// The line of the last one.
     pub last_sent_line: u64,
+    /// Why no more records can be written, after an error that another attempt would not cure.
+    pub fatal_error: Option<ApiError>,
     props: Properties,
     settings: Settings,
     topic_is_known: bool,
@@ -71,6 +69,7 @@ impl Sender {
             failures: Failures::default(),
             sent: Arc::default(),
             last_sent_line: 0,
+            fatal_error: None,
             props: props.clone(),
             settings,
             topic_is_known: false,
@@ -80,14 +79,8 @@ impl Sender {
     }
 
     /// Puts all further records into one transaction. The caller ends it through the engine.
-    pub fn begin_transaction(&mut self) -> Result<(), ApiError> {
-        // kt's own producer begins it with the first batch.
-        if let Some(producer) = self.producer.librdkafka() {
-            producer.begin_transaction()?;
-        }
-
+    pub fn begin_transaction(&mut self) {
         self.in_transaction = true;
-        Ok(())
     }
 
     pub fn has_found_topic(&self) -> bool {
@@ -146,27 +139,20 @@ impl Sender {
         let partition = self.settings.partition;
         let mut done = 0;
         while let Some(&(key, value)) = pairs.get(done).filter(|_| !self.is_over()) {
-            // The first record finds the topic.
-            let sent = if self.topic_is_known && !self.settings.is_sync {
-                self.producer.renew_if_expired()?;
+            let record = OutgoingRecord {
+                partition,
+                key,
+                value,
+                ..OutgoingRecord::default()
+            };
 
+            // A single record finds the topic, or makes the engine change its producer.
+            let sent = if self.topic_is_known && !self.settings.is_sync && self.producer.takes(&record, &[]) {
                 let is_stopped = || self.settings.interrupt.is_requested();
                 self.producer
-                    .send_some(
-                        &self.settings.topic,
-                        partition,
-                        &pairs[done..],
-                        &records.lines[done..],
-                        &is_stopped,
-                    )
+                    .send_some(partition, &pairs[done..], &records.lines[done..], &is_stopped)
                     .await
             } else {
-                let record = OutgoingRecord {
-                    partition,
-                    key,
-                    value,
-                    ..OutgoingRecord::default()
-                };
                 self.send(reporter, record, &Vec::new(), records.lines[done]).await?;
                 1
             };
@@ -185,7 +171,7 @@ impl Sender {
         line: u64,
     ) -> Result {
         if !self.topic_is_known && self.lacks_transaction() {
-            if self.producer.librdkafka().is_none() {
+            if !self.producer.prefers_librdkafka() {
                 return Err(ApiError::kafka("transactional.id names a transaction, so it needs --atomic").into());
             }
 
@@ -196,6 +182,9 @@ impl Sender {
             });
         }
 
+        if self.topic_is_known && !self.producer.takes(&record, headers) {
+            self.hand_over().await;
+        }
         if !self.topic_is_known {
             let partitions = self.find_topic().await;
             if let (Some(partition), Ok(count)) = (self.settings.partition, &partitions)
@@ -214,7 +203,11 @@ impl Sender {
             self.topic_is_known = true;
         }
 
-        self.producer.renew_if_expired()?;
+        // The topic's first record may not suit librdkafka either.
+        if !self.producer.takes(&record, headers) {
+            return Box::pin(self.send(reporter, record, headers, line)).await;
+        }
+
         let topic = &self.settings.topic;
         self.producer
             .send(OutgoingRecord { topic, ..record }, headers, line)
@@ -223,6 +216,24 @@ impl Sender {
             self.flush(reporter).await?;
         }
         Ok(())
+    }
+
+    /// Lets kt's own producer take over from librdkafka. If it cannot connect, the next record tries again.
+    async fn hand_over(&mut self) {
+        if let Err(e) = self.producer.hand_over().await {
+            if !e.is_retriable() {
+                self.fatal_error = Some(e.clone());
+            }
+            self.topic_is_known = false;
+            self.lookup_failure = Some((Instant::now(), e));
+        }
+    }
+
+    /// To be called after [`Engine::wait_for_failure`], so that no record waits for the next line of input.
+    pub async fn resume(&mut self) {
+        if self.producer.needs_handover() {
+            self.hand_over().await;
+        }
     }
 
     /// Does what the first record would do, which may create the topic. That record reports a failure.
@@ -245,13 +256,14 @@ impl Sender {
             return Err(error.clone());
         }
 
-        let found = self.producer.find(&self.props, &self.settings).await;
+        let found = self.producer.find().await;
         found.inspect_err(|e| self.lookup_failure = Some((Instant::now(), e.clone())))
     }
 
     /// Waits until each record has its outcome, or the transaction is doomed.
     pub async fn flush(&mut self, reporter: &mut dyn Reporter) -> Result {
         while !self.producer.flush().await && !self.producer.is_doomed() {
+            self.resume().await;
             self.report_failures(reporter)?;
         }
         self.report_failures(reporter)
@@ -261,10 +273,6 @@ impl Sender {
         // One failure takes all others of its transaction along, so `report_abort` looks for their cause.
         if self.in_transaction {
             return Ok(());
-        }
-
-        if self.producer.has_carried_records() {
-            self.producer.renew_if_expired()?;
         }
 
         self.report_receipts(reporter)?;
@@ -286,7 +294,7 @@ impl Sender {
     pub fn report_abort(&mut self, reporter: &mut dyn Reporter) -> Result<Option<ErrorCode>> {
         let failed = self.producer.take_failures();
 
-        // librdkafka fails the other records of the transaction with a network error.
+        // The other records of the transaction fail with a network error.
         let is_consequence = |failed: &&Failure| failed.record.error.code == ErrorCode::NETWORK_EXCEPTION;
         let Some(cause) = failed.iter().find(|failed| !is_consequence(failed)).or(failed.first()) else {
             return Ok(None);

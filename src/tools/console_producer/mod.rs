@@ -39,7 +39,7 @@ use tokio::sync::Notify;
 use self::receipts::Receipts;
 use self::report::Feedback;
 use self::session::Session;
-use self::tuning::{Profile, Tuning};
+use self::tuning::{Profile, Tuning, Workload};
 
 /// The class of Kafka's line reader.
 pub const LINE_READER: &str = "org.apache.kafka.tools.LineMessageReader";
@@ -69,7 +69,10 @@ pub(crate) enum Feed {
     /// Each is one record.
     Files(Vec<PathBuf>),
     /// There is no input. The fixed key gets its tombstones.
-    Tombstones,
+    Tombstones {
+        /// Whether it is a success if no record has the key.
+        if_exists: bool,
+    },
 }
 
 impl Feed {
@@ -189,10 +192,9 @@ pub(crate) async fn connect_and_run(
 
 pub(crate) async fn run(ui: &mut Ui, target: &Target, request: Produce) -> CliResult {
     let is_typed = request.feed.is_typed();
-    let given = &request.tuning.given(target)?;
     let props = request.tuning.producer_props(target, &request.delivery, is_typed)?;
 
-    let erases_key = matches!(request.feed, Feed::Tombstones);
+    let erases_key = matches!(request.feed, Feed::Tombstones { .. });
     if erases_key {
         reading::ensure_exists(&props, &request.topic, request.syntax.fixed.partition).await?;
     } else if request.behavior.checks_target && !TopicCheck::may_be_created(&props) {
@@ -250,23 +252,29 @@ pub(crate) async fn run(ui: &mut Ui, target: &Target, request: Produce) -> CliRe
         csv.fields = writer.value_fields();
     }
 
-    let profile = request.tuning.profile;
     let settings = Settings {
         topic: request.topic.clone(),
         partition: syntax.fixed.partition,
         is_sync: request.is_sync,
         holds_back: matches!(request.delivery, Delivery::SaveFailedLines { .. }),
-        may_batch_like_java: profile == Profile::Kafka && !given.contains_key("batch.size"),
-        may_widen_buffer: !is_typed && !given.contains_key("buffer.memory"),
         remembers_failed_lookup: request.behavior.accounts_for_records,
         interrupt: Interrupt(ShutdownSignal::flag()),
     };
 
-    let mut engine = request.tuning.engine(target, &props, &settings)?;
+    let workload = Workload {
+        is_typed,
+        is_atomic: matches!(request.delivery, Delivery::Atomic),
+        sets_timestamps: syntax.is_json || syntax.fixed.timestamp.is_some(),
+    };
+    let mut engine = request.tuning.engine(target, &props, &settings, workload)?;
 
     let mut erasure = None;
-    if erases_key {
+    if let Feed::Tombstones { if_exists } = request.feed {
         let planned = tombstones::plan(ui, &props, &request.topic, &syntax.fixed, &writer).await?;
+        if let Some(miss) = planned.miss() {
+            return tombstones::report_miss(ui, &miss, if_exists);
+        }
+
         syntax.fixed.tombstone_partitions.clone_from(&planned.partitions);
         erasure = Some(planned);
     }

@@ -6,10 +6,8 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use kt_client::backlog::Backlog;
-use kt_client::produce::Producer;
 use kt_client::producer::arrivals::Arrivals;
 use kt_client::props::Properties;
-use kt_client::wording;
 use kt_formats::wire::ErrorCode;
 use kt_frame::cluster::connect_deadline::AfterGivingUp;
 use kt_frame::cluster::log_producer_error;
@@ -64,7 +62,7 @@ impl Session<'_> {
     pub async fn run(mut self, ui: &mut Ui, parser: Parser) -> CliResult {
         self.prepare_for_signal();
         if self.is_atomic() {
-            self.sender.begin_transaction()?;
+            self.sender.begin_transaction();
         }
 
         let mut opened = input::open(&self.feed, self.splitting.clone(), self.props, self.feedback.behavior)?;
@@ -146,13 +144,15 @@ impl Session<'_> {
             )?;
         }
 
-        let mut overflow = Ok(());
         if let Some(guard) = &mut self.guard
             && stop.is_none()
             && !signal.is_requested()
-            && self.sender.failures.is_empty()
         {
-            overflow = guard.check_end().await;
+            guard.finish().await;
+            guard
+                .take_notes(&self.sender)
+                .iter()
+                .try_for_each(|note| ui.print_err(note))?;
         }
 
         let receipts = self.feedback.receipts.finish(ui);
@@ -162,7 +162,7 @@ impl Session<'_> {
             self.save_failed_lines(ui, file, has_ended_early, &mut signal).await?;
         }
 
-        let end = self.conclude(ui, stop).and_then(|()| Ok(overflow?));
+        let end = self.conclude(stop);
         match (end, shortfall) {
             (Ok(()), None) if was_recreated => Err(CliError::reported()),
             (Ok(()), None) => receipts.map_err(|e| {
@@ -266,7 +266,7 @@ impl Session<'_> {
         }
 
         while !(self.sender.producer.is_doomed() || self.is_atomic() && self.has_failures()) {
-            if let Some(cause) = self.sender.producer.librdkafka().and_then(Producer::fatal_error) {
+            if let Some(cause) = &self.sender.fatal_error {
                 let next = tokio::time::timeout(END_OF_INPUT_WAIT, blocks.next()).await;
                 if matches!(next, Ok(None)) {
                     break;
@@ -276,17 +276,15 @@ impl Session<'_> {
                 return Ok(Some(Stop::Unsent(CliError::failed(message))));
             }
 
-            match self.sender.producer.librdkafka() {
-                Some(producer) if blocks.is_empty() => producer.send_held(),
-                Some(_) => {}
-                // The responses of brokers arrive on this thread.
-                None => tokio::task::yield_now().await,
-            }
+            // For kt's own producer, the responses of brokers arrive on this thread.
+            tokio::task::yield_now().await;
 
             let block = tokio::select! {
                 biased;
                 exit = signal.requested() => return Ok(Some(Stop::Signal(exit))),
                 () = self.sender.producer.wait_for_failure() => {
+                    self.sender.resume().await;
+
                     let reported = self.sender.report_failures(&mut self.feedback.to(ui));
                     reported.map_err(|e| self.explain(ui, e))?;
                     continue;
@@ -502,17 +500,7 @@ impl Session<'_> {
         Ok(())
     }
 
-    fn conclude(self, ui: &mut Ui, stop: Option<Stop>) -> CliResult {
-        let reordered = self.sender.producer.librdkafka().map(Producer::reordered_partitions);
-        let reordered = reordered.unwrap_or_default();
-        if !reordered.is_empty() {
-            ui.print_err(&format!(
-                "records in {} are out of order: their batches were too large for the topic and had to be sent again; set \
-                 batch.size below the topic's max.message.bytes",
-                wording::list("partition", &reordered)
-            ))?;
-        }
-
+    fn conclude(self, stop: Option<Stop>) -> CliResult {
         let bad_lines = self.dialogue.as_ref().map_or(0, |dialogue| dialogue.bad_lines);
         let end = match stop {
             Some(Stop::Unreadable(e) | Stop::Refused(e)) => Err(self.with_extent(e)),
@@ -520,7 +508,6 @@ impl Session<'_> {
             Some(Stop::Unsent(e) | Stop::Signal(e)) => Err(e),
             Some(Stop::Unreachable) => Err(CliError::reported()),
             None if bad_lines > 0 => Err(CliError::failed(format!("{} not sent", count(bad_lines, "line")))),
-            None if !reordered.is_empty() => Err(CliError::reported()),
             // Kafka's script exits with 0 here, and a pipeline would go on without its records.
             None if self.has_failures() => Err(CliError::reported()),
             None => Ok(()),

@@ -28,7 +28,7 @@ impl StallWatch {
 
         // librdkafka does not tell when a broker throttles it. Who expects that has raised the timeout of requests.
         let mut limit = stall_limit(props);
-        if producer.librdkafka().is_some() {
+        if producer.prefers_librdkafka() {
             let request_timeout_ms = props.get("request.timeout.ms").and_then(|ms| ms.parse().ok());
             limit = limit.max(Duration::from_millis(request_timeout_ms.unwrap_or(0)));
         }

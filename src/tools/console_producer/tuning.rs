@@ -4,7 +4,7 @@ use kt_client::producer::KeyPlacement;
 use kt_client::props::Properties;
 use kt_frame::cluster::{Target, kcat};
 use kt_frame::{CliError, CliResult};
-use kt_lines::producer::{Engine, Settings};
+use kt_lines::producer::{Engine, LibrdkafkaOptions, Settings};
 
 use super::Delivery;
 
@@ -24,8 +24,7 @@ pub(crate) mod defaults {
 
 /// Just below the default `max.message.bytes` of all Kafka releases.
 const BULK_BATCH_BYTES: &str = "1000000";
-/// librdkafka has five such requests in flight. A slow link would not carry more within the console producer's request
-/// timeout.
+/// A slow link would not carry more within the console producer's request timeout.
 const LIBRDKAFKA_BULK_BATCH_BYTES: &str = "524288";
 const JAVA_DELIVERY_TIMEOUT_MS: i64 = 120_000;
 const JAVA_REQUEST_TIMEOUT_MS: i64 = 30_000;
@@ -56,6 +55,15 @@ pub(crate) struct Tuning {
     pub batch_size: Option<i32>,
     pub metadata_max_age_ms: Option<i64>,
     pub max_block_ms: Option<i64>,
+}
+
+/// What is known about the records before the first is read.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Workload {
+    /// Whether the input comes from a terminal.
+    pub is_typed: bool,
+    pub is_atomic: bool,
+    pub sets_timestamps: bool,
 }
 
 /// The defaults of the properties that the user has not set.
@@ -139,29 +147,48 @@ impl Tuning {
     }
 
     /// Creates the producer for the result of [`Self::producer_props`].
-    pub fn engine(&self, target: &Target, props: &Properties, settings: &Settings) -> CliResult<Engine> {
-        let given = &self.given(target)?;
-        refuse_two_partitioners(given)?;
+    pub fn engine(
+        &self,
+        target: &Target,
+        props: &Properties,
+        settings: &Settings,
+        workload: Workload,
+    ) -> CliResult<Engine> {
+        let mut given = self.given(target)?;
+        refuse_two_partitioners(&given)?;
+
         if self.profile == Profile::RealNetworks {
-            refuse_unsupported(given)?;
+            refuse_unsupported(&given)?;
+        }
+        if self.profile == Profile::RealNetworks || settings.holds_back {
+            refuse_lz4_level(props)?;
+        } else {
+            given.set_default("retries", defaults::RETRIES);
         }
 
-        // librdkafka cannot stop a partition after a failure.
-        let engine = if self.profile == Profile::RealNetworks || settings.holds_back {
-            refuse_lz4_level(props)?;
-            Engine::own(props, given, &settings.topic, settings.holds_back)
-        } else if self.profile == Profile::Bulk && uses_gzip(props) && refuse_unsupported(given).is_ok() {
-            // librdkafka compresses on one thread for each broker, and gzip is too slow for that.
-            let mut given = given.clone();
-            given.set_default("retries", defaults::RETRIES);
+        let engine = Engine::new(props, &given, settings);
+        let mut engine = engine.map_err(|e| CliError::failed(e.to_string()))?;
 
-            Engine::own(props, &given, &settings.topic, settings.holds_back)
-        } else {
-            let spreads_keyless = self.profile != Profile::Kafka || settings.may_batch_like_java;
-            Engine::on_librdkafka(props, spreads_keyless)
-        };
+        if self.suits_librdkafka(props, settings, workload) {
+            let batches_like_java = self.profile == Profile::Kafka && !given.contains_key("batch.size");
 
-        engine.map_err(|e| CliError::failed(e.to_string()))
+            engine.prefer_librdkafka(LibrdkafkaOptions {
+                batches_like_java,
+                spreads_keyless: self.profile != Profile::Kafka || batches_like_java,
+                may_widen_buffer: !workload.is_typed && !given.contains_key("buffer.memory"),
+            });
+        }
+        Ok(engine)
+    }
+
+    fn suits_librdkafka(&self, props: &Properties, settings: &Settings, workload: Workload) -> bool {
+        // librdkafka compresses on one thread for each broker, and gzip is too slow for that.
+        let is_too_slow = self.profile == Profile::Bulk && uses_gzip(props);
+        // librdkafka cannot stop a partition after a failure. It also retries blindly, although a broker forgets a
+        // producer whose records have old timestamps.
+        let is_inexact = settings.holds_back || workload.sets_timestamps;
+
+        self.profile != Profile::RealNetworks && !workload.is_atomic && !is_too_slow && !is_inexact
     }
 
     fn options(&self) -> [PropertyOption; 11] {

@@ -306,7 +306,10 @@ impl Sender<'_> {
         if self.identity.is_none() {
             match Destination::find_with_identity(&self.plan.props, &self.plan.topic).await {
                 Ok((destination, identity)) => {
-                    self.producer.fit_batches(destination);
+                    if let Err(e) = self.producer.fit_batches(&self.plan.props, destination) {
+                        return Some(e);
+                    }
+                    shutdown::watch_backlog(self.producer.backlog());
                     self.identity = Some(identity);
                 }
                 Err(e) => return Some(e),

@@ -36,7 +36,7 @@ const READERS: &[(&str, &str)] = &[
     ("console-consumer t --from-beginning --timeout-ms 1000", "Fetch"),
     ("consume t -g member -F", "Fetch"),
     ("consume t -g drain --stop-at-end", "Fetch"),
-    ("produce t -k k1 --tombstone", "Fetch"),
+    ("produce t -k k1 --tombstone --accept kept-values", "Fetch"),
     ("perf-test consumer t", "Fetch"),
     ("perf-test share-consumer t --timeout 600000", "ShareFetch"),
     ("perf-test e2e-latency t", "Fetch"),
@@ -134,9 +134,11 @@ fn fetches_that_fail_end_every_reader() {
 fn a_consumer_without_an_end_reads_a_partition_once_it_has_a_leader() {
     let (user, _broker) = User::with_broker("--nodes 3");
     user.succeed("kt topics create t --replica-assignment 1,3");
-    user.succeed("echo online | kt produce t -p 0 && echo offline | kt produce t -p 1 && kt broker-ctl stop 3");
+    user.succeed("echo online | kt produce t -p 0 && echo offline | kt produce t -p 1");
+    user.succeed("kt groups reset g --topic t --to-earliest --execute && kt broker-ctl stop 3");
 
-    let mut consumers = ["", "--from-time 1h"].map(|start| user.start(&format!("kt consume t -F -n 2 {start}")));
+    let starts = ["", "--from-time 1h", "--from-group g", "--wait 5m"];
+    let mut consumers = starts.map(|start| user.start(&format!("kt consume t -F -n 2 {start}")));
     for consumer in &mut consumers {
         consumer.wait_for("online");
     }
@@ -185,6 +187,21 @@ fn a_command_that_waits_for_its_input_has_no_outage() {
 
     user.succeed("(echo 1; sleep 4; echo 2) | kt produce t --wait 2s");
     assert_eq!(user.succeed("kt consume t"), "1\n2\n");
+}
+
+#[test]
+fn a_producer_that_was_suspended_has_no_outage() {
+    let (user, _broker) = User::with_broker("--topic t:1");
+    user.succeed("echo 1 > line && kt broker-ctl hold response Produce");
+
+    let mut producer = user.start("kt produce t --file line --wait 3s");
+    user.succeed("kt broker-ctl wait held Produce");
+    producer.signal(libc::SIGSTOP);
+    user.succeed("sleep 4 && kt broker-ctl release");
+    producer.signal(libc::SIGCONT);
+
+    let (exit, said) = producer.finish();
+    assert_eq!(exit, 0, "{said}");
 }
 
 #[test]

@@ -502,6 +502,77 @@ fn a_console_producer_continues_in_order_after_sequence_errors() {
     });
 }
 
+/// The lines that a summary lists after this label.
+fn listed_lines(said: &str, label: &str) -> Vec<usize> {
+    let lists = said.lines().filter_map(|line| line.trim().strip_prefix(label));
+    let ranges = lists.flat_map(|list| list.split([' ', ',']));
+
+    let numbers = ranges.filter_map(|range| {
+        let (first, last) = range.split_once('-').unwrap_or((range, range));
+        Some(first.parse().ok()?..=last.parse().ok()?)
+    });
+    numbers.flatten().collect()
+}
+
+#[test]
+fn a_console_producer_accounts_for_each_line_after_any_failure() {
+    let faults = [
+        "fail Produce INVALID_RECORD after=3 times=1",
+        "fail Produce MESSAGE_TOO_LARGE after=3 times=1",
+        "fail Produce OUT_OF_ORDER_SEQUENCE_NUMBER after=3 times=1",
+        "fail Produce NOT_ENOUGH_REPLICAS after=3 times=9",
+        "fail Produce NOT_LEADER_OR_FOLLOWER after=3 times=5",
+    ];
+
+    in_parallel(&faults, 3, |fault| {
+        let (user, _broker) = User::with_broker("--nodes 2");
+        user.succeed("kt topics create t --replica-assignment 1,2");
+        user.succeed(r#"seq 400 | awk '{ printf "%d:%0500d\n", ($1 > 200), $1 }' > input"#);
+        user.succeed(&format!(
+            "kt broker-ctl drop Produce after=1 times=1 && kt broker-ctl {fault}"
+        ));
+
+        let done = user.run("kt console-producer t -K : --batch-size 4000 < input");
+        let said = done.err();
+        let stored = user.succeed("kt consume t");
+        let stored: Vec<usize> = stored.lines().map(|value| value.parse().unwrap()).collect();
+
+        let unknown = listed_lines(&said, "unknown:");
+        let missing = listed_lines(&said, "not written:");
+        for line in (1..=400).filter(|line| !unknown.contains(line)) {
+            let copies = stored.iter().filter(|stored| **stored == line).count();
+            assert_eq!(
+                copies,
+                usize::from(!missing.contains(&line)),
+                "{fault}: line {line}: {said}"
+            );
+        }
+        assert_eq!(
+            done.exit == 0,
+            unknown.is_empty() && missing.is_empty(),
+            "{fault}: {said}"
+        );
+
+        let certain = stored.iter().filter(|line| !unknown.contains(line));
+        let by_key: (Vec<usize>, Vec<usize>) = certain.partition(|line| **line > 200);
+        assert!(by_key.0.is_sorted() && by_key.1.is_sorted(), "{fault}");
+    });
+}
+
+#[test]
+fn a_line_that_the_topic_rejects_costs_a_console_producer_no_other() {
+    let (user, _broker) = User::with_broker("");
+    user.succeed("kt topics create t -p 3 --config cleanup.policy=compact --config max.message.bytes=2000");
+
+    for bad_line in ["NULL:v".to_owned(), format!("k:{}", "x".repeat(3000))] {
+        user.fail(
+            &format!("(seq -f %g:v 50; echo {bad_line}; seq -f %g:v 50) | kt console-producer t -K : --null NULL"),
+            "100 records written, 1 not written, 0 unknown",
+        );
+    }
+    assert_eq!(user.rows("kt consume t").len(), 200);
+}
+
 #[test]
 fn only_the_command_line_names_a_transaction() {
     let (user, _broker) = User::with_broker("--topic t:1");

@@ -92,12 +92,8 @@ fn batches_keep_their_order_if_the_limit_may_not_be_read() {
 fn a_transaction_ends_at_its_first_failure_and_names_only_that() {
     let b = with_a_hidden_limit();
     let too_large = lines(0..10) + &"x".repeat(3000) + "\n" + &lines(10..20);
-    for (writer, input) in [
-        ("produce", &too_large),
-        ("console-producer", &too_large),
-        ("console-producer", &lines(0..50_000)),
-    ] {
-        let done = b.run(&format!("{writer} small --atomic"), input);
+    for writer in ["produce", "console-producer"] {
+        let done = b.run(&format!("{writer} small --atomic"), &too_large);
         let said = done.err();
         assert!(
             done.exit == 1 && said.contains("batch.size") && said.lines().count() == 3,

@@ -5,7 +5,8 @@ use std::ops::ControlFlow;
 use kt::TopicPartition;
 use kt::client::ConnectConfig;
 use kt::client::fetch::{FetchSettings, Fetcher, Start};
-use kt::client::produce::{OutgoingRecord, Producer};
+use kt::client::produce::OutgoingRecord;
+use kt::client::producer::stream::{Settings, Stream};
 use kt::client::props::Properties;
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
@@ -107,7 +108,8 @@ async fn any_records_survive_json_lines() {
         }
         let mut props = props(&b);
         props.set("compression.type", codec);
-        let producer = Producer::new(&props).unwrap();
+        let mut producer = Stream::new(Settings::new(&props, &props).unwrap(), codec);
+        producer.connect().await.unwrap();
         for (partition, samples) in (0..).zip(&partitions) {
             for s in samples {
                 let record = OutgoingRecord {
@@ -118,11 +120,11 @@ async fn any_records_survive_json_lines() {
                     headers: &[],
                     timestamp: Some(s.timestamp),
                 };
-                producer.send_with_headers(record, &s.headers);
+                producer.send(record, &s.headers, 0).await;
             }
         }
-        producer.flush();
-        assert!(producer.take_failed().is_empty());
+        assert!(producer.flush().await);
+        assert!(producer.take_failures().is_empty());
         let saved = b.ok(&format!("console-consumer {codec} --stop-at-end -o jsonl"), "");
         b.ok(&format!("console-producer {copy} --input-format jsonl"), &saved);
         assert_eq!(

@@ -45,11 +45,7 @@ const WRITERS: [(&str, Option<&str>); 19] = [
 #[test]
 fn every_writer_has_a_row() {
     let sources = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
-    let starts = [
-        "Producer::start(",
-        "Producer::with_own_deadline(",
-        "AckedProducer::new(",
-    ];
+    let starts = ["Producer::start(", "Stream::new(Settings", "AckedProducer::new("];
     let mut unlisted = BTreeSet::new();
 
     let mut folders = vec![sources.clone()];

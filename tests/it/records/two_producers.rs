@@ -213,7 +213,7 @@ fn both_follow_a_topic_that_grows_or_is_recreated_while_they_wait() {
     }
 }
 
-/// librdkafka's producer is replaced by one with a larger buffer before the first record.
+/// librdkafka's producer gets a larger buffer.
 #[test]
 fn a_topic_with_many_partitions_gets_the_same_records() {
     let (user, _broker) = User::with_broker("");

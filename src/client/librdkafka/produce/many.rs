@@ -1,6 +1,6 @@
 //! Queues many records in one call. librdkafka then looks up the topic, takes its lock and reads the clock only once.
 //!
-//! [`Producer::send_lines`] splits its records into *runs*: consecutive records with the same [`Placement`]. For
+//! [`Producer::send_all`] splits its records into *runs*: consecutive records with the same [`Placement`]. For
 //! example, three records with keys and then two without are two runs. A [`TopicQueue`] hands each run to librdkafka as
 //! *messages*, which are librdkafka's C structs that point to a record's key and value.
 //!
@@ -17,7 +17,7 @@ use rdkafka::types::RDKafkaRespErr::{
 };
 use rdkafka_sys::{RD_KAFKA_MSG_F_COPY, rd_kafka_message_t};
 
-use super::{Failure, KeyAndValue, OutgoingRecord, Producer, Tag, to_api_error, to_owned_message};
+use super::{Failure, KeyAndValue, OutgoingRecord, Producer, to_api_error};
 use crate::error::ApiError;
 use crate::librdkafka::partitioner::Partitioner;
 use crate::librdkafka::record_size;
@@ -37,28 +37,20 @@ enum Placement {
     Anywhere,
 }
 
-/// The arguments of one call of [`Producer::send_lines`].
+/// The arguments of one call of [`Producer::send_all`].
 struct Input<'a> {
     topic: &'a str,
     partition: Option<i32>,
     records: &'a [KeyAndValue<'a>],
-    /// The line number of each record. Empty if the caller does not number its records.
+    /// The line number of each record.
     lines: &'a [u64],
 }
 
 impl Input<'_> {
-    fn line(&self, index: usize) -> u64 {
-        self.lines.get(index).copied().unwrap_or(0)
-    }
-
     fn message(&self, index: usize) -> rd_kafka_message_t {
         let (key, value) = self.records[index];
-        let tag = Tag {
-            line: self.line(index),
-            header_bytes: 0,
-        };
 
-        topic::message(key, value, tag.pack())
+        topic::message(key, value, self.lines[index] as usize)
     }
 
     fn placement(&self, index: usize, partitioner: &Partitioner) -> Placement {
@@ -88,18 +80,6 @@ impl Producer {
         name: &str,
         partition: Option<i32>,
         records: &[KeyAndValue<'_>],
-        should_stop: &dyn Fn() -> bool,
-    ) -> usize {
-        self.send_lines(name, partition, records, &[], should_stop)
-    }
-
-    /// Like [`Producer::send_all`], with the line numbers that [`Producer::take_failures`] reports for the records.
-    #[doc(hidden)]
-    pub fn send_lines(
-        &self,
-        name: &str,
-        partition: Option<i32>,
-        records: &[KeyAndValue<'_>],
         lines: &[u64],
         should_stop: &dyn Fn() -> bool,
     ) -> usize {
@@ -109,6 +89,22 @@ impl Producer {
             records,
             lines,
         };
+
+        let Some(handover) = &self.reports.handover else {
+            return self.queue_all(&input, should_stop);
+        };
+
+        handover.ages.add(lines);
+        let done = self.queue_all(&input, &|| should_stop() || self.has_stopped());
+        handover.ages.remove_unsent(&lines[done..]);
+
+        done
+    }
+
+    fn queue_all(&self, input: &Input<'_>, should_stop: &dyn Fn() -> bool) -> usize {
+        let Input {
+            topic: name, records, ..
+        } = *input;
 
         let topic_queue = match NativeTopic::new(self.inner.client(), name) {
             Ok(topic) => TopicQueue {
@@ -127,20 +123,8 @@ impl Producer {
         let mut run = Vec::new();
         let mut done = 0;
         while done < records.len() && !should_stop() {
-            // While the topic's size limit is unknown, the module `in_order` sends one batch for each partition, and
-            // waits for the responses. Such a *round* has to count each record, so records are sent one by one until
-            // the rounds end.
-            if self.is_in_rounds() {
-                self.send_one(&input, done);
-                done += 1;
-                continue;
-            }
-
-            // The records of batches that were too large must go out before any newer records.
-            self.resend_oversized_batches();
-
             let placement = input.placement(done, &self.rules().partitioner);
-            let run_end = self.collect_run(&input, done, placement, &mut run);
+            let run_end = self.collect_run(input, done, placement, &mut run);
             let not_queued = match placement {
                 Placement::Given(partition) => topic_queue.queue(partition, &mut run, should_stop),
                 Placement::ByKey => topic_queue.queue_by_key(&mut run, should_stop),
@@ -149,19 +133,6 @@ impl Producer {
             done = run_end - not_queued;
         }
         done
-    }
-
-    fn send_one(&self, input: &Input<'_>, index: usize) {
-        let (key, value) = input.records[index];
-        let record = OutgoingRecord {
-            topic: input.topic,
-            partition: input.partition,
-            key,
-            value,
-            ..OutgoingRecord::default()
-        };
-
-        self.send_line(record, record.headers, input.line(index));
     }
 
     /// Fills `run` with the messages of the run that begins at the index `start`. Returns the index after its end.
@@ -178,7 +149,7 @@ impl Producer {
         // A run that may go anywhere gets a single partition. It is limited to a quarter of a batch, and to the bytes
         // after which the partitioner would switch to another partition.
         let mut bytes_left = match placement {
-            Placement::Anywhere => (rules.batch_size.bytes() / 4).min(rules.partitioner.sticky_bytes()),
+            Placement::Anywhere => (self.batch_bytes / 4).min(rules.partitioner.sticky_bytes()),
             Placement::Given(_) | Placement::ByKey => usize::MAX,
         };
 
@@ -207,8 +178,8 @@ impl Producer {
 
     /// Reports that a message could not be queued.
     fn fail(&self, topic: &str, message: &rd_kafka_message_t, error: ApiError) {
-        // `_private` is librdkafka's opaque pointer, in which `topic::message` has stored the tag.
-        let line = Tag::unpack(message._private.addr()).line;
+        // `_private` is librdkafka's opaque pointer, in which `topic::message` has stored the line number.
+        let line = message._private.addr() as u64;
 
         let mut failure = Failure::not_written(topic, (None, None), line, error);
         failure.record.key_len = (!message.key.is_null()).then_some(message.key_len);
@@ -285,24 +256,25 @@ impl TopicQueue<'_> {
         let stop_requested_at = OnceCell::new();
         let is_grace_period_over =
             || should_stop() && stop_requested_at.get_or_init(Instant::now).elapsed() > STOP_GRACE_PERIOD;
+        let gives_up = || self.producer.has_stopped() || is_grace_period_over();
 
         for same_partition in messages.chunk_by_mut(|a, b| a.partition == b.partition) {
             let partition = same_partition[0].partition;
-            let not_queued = self.queue(partition, same_partition, &is_grace_period_over);
+            let not_queued = self.queue(partition, same_partition, &gives_up);
 
             let first_not_queued = same_partition.len() - not_queued;
             for message in &same_partition[first_not_queued..] {
-                let error = if self.producer.reports.has_expired() {
-                    ApiError::kafka("The buffer was still full of records that have exceeded delivery.timeout.ms")
+                if self.producer.has_stopped() {
+                    self.return_refused(partition, message);
                 } else {
-                    ApiError::kafka("The producer was stopped while its buffer was full")
-                };
-                self.producer.fail(self.name, message, error);
+                    let error = ApiError::kafka("The producer was stopped while its buffer was full");
+                    self.producer.fail(self.name, message, error);
+                }
             }
         }
     }
 
-    fn carry_refused(&self, partition: i32, message: &rd_kafka_message_t) {
+    fn return_refused(&self, partition: i32, message: &rd_kafka_message_t) {
         let bytes = |start: *mut std::ffi::c_void, len: usize| {
             // SAFETY: the message points to the key and the value of a record of `send_all`.
             (!start.is_null()).then(|| unsafe { std::slice::from_raw_parts(start.cast::<u8>(), len) })
@@ -315,8 +287,8 @@ impl TopicQueue<'_> {
             ..OutgoingRecord::default()
         };
 
-        let tag = Tag::unpack(message._private.addr());
-        self.producer.carry_refused(&to_owned_message(&record, None), tag);
+        self.producer
+            .return_refused(&record, None, message._private.addr() as u64);
     }
 
     /// Queues messages for one partition, and blocks while the buffer is full.
@@ -337,8 +309,8 @@ impl TopicQueue<'_> {
                 .position(|message| message.err == RD_KAFKA_RESP_ERR__QUEUE_FULL);
             let (attempted, rest) = messages.split_at_mut(full_at.unwrap_or(messages.len()));
             for message in attempted.iter() {
-                if message.err == RD_KAFKA_RESP_ERR__FATAL && producer.awaits_successor() {
-                    self.carry_refused(partition, message);
+                if message.err == RD_KAFKA_RESP_ERR__FATAL && producer.has_fatal_error() {
+                    self.return_refused(partition, message);
                 } else if message.err != RD_KAFKA_RESP_ERR_NO_ERROR {
                     let error = to_api_error(&KafkaError::MessageProduction(message.err.into()));
                     producer.fail(self.name, message, error);

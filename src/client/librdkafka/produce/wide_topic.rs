@@ -9,8 +9,7 @@ use std::time::{Duration, Instant};
 
 use rdkafka::client::{Client, ClientContext};
 
-use super::{Destination, Producer, QUEUE_RECORDS_KEY};
-use crate::error::ApiError;
+use super::{Destination, QUEUE_RECORDS_KEY, buffer_records};
 use crate::librdkafka::record_size::Limits;
 use crate::props::Properties;
 
@@ -45,27 +44,14 @@ pub(super) fn drain<C: ClientContext>(client: &Client<C>, limit: Duration) {
     }
 }
 
-impl Producer {
-    /// Replaces this producer by one whose buffer suits the topic, if that needs a larger one. librdkafka cannot change
-    /// the limit of a running client. To be called before the first record. `props` are those of this producer, and get
-    /// the new limits.
-    ///
-    /// # Errors
-    /// Those of [`Producer::successor`].
-    #[doc(hidden)]
-    pub fn widen_buffer(&mut self, props: &mut Properties, destination: Destination) -> Result<(), ApiError> {
-        let records = (destination.partitions() * RECORDS_PER_PARTITION).min(MAX_RECORDS);
+/// Raises the limits of the buffer, if the topic needs a larger one and the properties set no number of records.
+pub fn widen_buffer(props: &mut Properties, destination: Destination) {
+    let records = (destination.partitions() * RECORDS_PER_PARTITION).min(MAX_RECORDS);
 
-        // Without a deadline, a successor would inherit neither the transaction nor the handles to the backlog.
-        let may_have_successor = self.reports.deadline.get().is_some();
+    if records > buffer_records(props) && !props.contains_key(QUEUE_RECORDS_KEY) {
+        props.set(QUEUE_RECORDS_KEY, records.to_string());
 
-        if records > self.buffer_records && may_have_successor && !props.contains_key(QUEUE_RECORDS_KEY) {
-            props.set(QUEUE_RECORDS_KEY, records.to_string());
-            let bytes = Limits::new(props).buffer_memory().max(MIN_BUFFER_BYTES);
-            props.set("buffer.memory", bytes.to_string());
-
-            *self = self.successor(props)?;
-        }
-        Ok(())
+        let bytes = Limits::new(props).buffer_memory().max(MIN_BUFFER_BYTES);
+        props.set("buffer.memory", bytes.to_string());
     }
 }

@@ -183,6 +183,12 @@ impl Stream {
         }
     }
 
+    /// Limits batches to the default of `batch.size` in Java's producer.
+    #[doc(hidden)]
+    pub fn batch_like_java(&mut self) {
+        self.batches.batch_bytes = self.batches.batch_bytes.min(KAFKAS_BATCH_BYTES);
+    }
+
     /// Waits for the topic, and returns the number of its partitions. It has to succeed before the first record.
     ///
     /// # Errors
@@ -209,8 +215,9 @@ impl Stream {
 
             // Without a response, the producer would not learn that a batch is too large.
             if is_unacknowledged {
-                let limit = batch_limit::limit_of(&admin, &self.topic, found.topic_authorized_operations).await;
-                self.batches.batch_bytes = self.settings.batch_bytes.min(limit.unwrap_or(KAFKAS_BATCH_BYTES));
+                let configs = batch_limit::configs_of(&admin, &self.topic, found.topic_authorized_operations).await;
+                let limit = batch_limit::limit_in(&configs);
+                self.batches.batch_bytes = self.batches.batch_bytes.min(limit.unwrap_or(KAFKAS_BATCH_BYTES));
             }
         }
 
