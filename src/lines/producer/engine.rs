@@ -38,7 +38,8 @@ struct Handles {
 pub struct Engine {
     props: Properties,
     topic: String,
-    own: Stream,
+    /// kt's own producer.
+    stream: Stream,
     /// `None` if kt's own producer writes all records.
     options: Option<LibrdkafkaOptions>,
     /// The topic, if it was looked up for librdkafka.
@@ -65,15 +66,15 @@ impl Engine {
         // Both producers reject the same settings.
         let effective = kt_client::librdkafka::producer(props)?.props;
 
-        let mut own = Stream::new(Settings::new(&effective, given)?, &settings.topic);
+        let mut stream = Stream::new(Settings::new(&effective, given)?, &settings.topic);
         if settings.holds_back {
-            own.hold_back_after_failures();
+            stream.hold_back_after_failures();
         }
 
         Ok(Self {
             props: props.clone(),
             topic: settings.topic.clone(),
-            own,
+            stream,
             options: None,
             found: None,
             librdkafka: None,
@@ -112,7 +113,7 @@ impl Engine {
             let mut fitted = destination;
             if options.batches_like_java && destination.partitions() == 1 {
                 fitted = destination.with_default_batch_size();
-                self.own.batch_like_java();
+                self.stream.batch_like_java();
             }
 
             if destination.suits_librdkafka() {
@@ -125,7 +126,7 @@ impl Engine {
             }
         }
 
-        self.own.connect().await
+        self.stream.connect().await
     }
 
     fn start_librdkafka(&mut self, destination: Destination, options: LibrdkafkaOptions) -> Result<(), ApiError> {
@@ -177,7 +178,7 @@ impl Engine {
             let carried = producer.flush();
             self.carried.extend(carried);
 
-            let connected = self.own.connect().await;
+            let connected = self.stream.connect().await;
             self.has_handed_over = true;
 
             if let Err(e) = connected {
@@ -191,7 +192,9 @@ impl Engine {
         }
 
         while let Some(carried) = self.carried.front() {
-            self.own.send(carried.record(), &carried.headers(), carried.line).await;
+            self.stream
+                .send(carried.record(), &carried.headers(), carried.line)
+                .await;
             self.carried.pop_front();
         }
         Ok(())
@@ -199,34 +202,34 @@ impl Engine {
 
     /// Whether the broker has created the topic for this producer.
     pub fn is_topic_new(&self) -> bool {
-        self.own.is_topic_new() || self.found.as_ref().is_some_and(|(found, _)| found.is_new())
+        self.stream.is_topic_new() || self.found.as_ref().is_some_and(|(found, _)| found.is_new())
     }
 
     pub fn keep_receipts(&mut self) {
         self.keeps_receipts = true;
-        self.own.keep_receipts();
+        self.stream.keep_receipts();
     }
 
     pub fn take_receipts(&mut self) -> Vec<Receipt> {
         let earlier = self.librdkafka.iter().flat_map(Producer::take_receipts);
 
-        earlier.chain(self.own.take_receipts()).collect()
+        earlier.chain(self.stream.take_receipts()).collect()
     }
 
     /// Whether a record of a transaction has failed.
     pub fn is_doomed(&self) -> bool {
-        self.own.is_doomed()
+        self.stream.is_doomed()
     }
 
     /// Commits or aborts the transaction, after a flush.
     pub async fn end_transaction(&mut self, commits: bool) -> Result<(), ApiError> {
-        self.own.end_transaction(commits).await
+        self.stream.end_transaction(commits).await
     }
 
     pub(super) async fn send(&mut self, record: OutgoingRecord<'_>, headers: &Headers, line: u64) {
         match self.active() {
             Some(producer) => producer.send(record, headers, line),
-            None => self.own.send(record, headers, line).await,
+            None => self.stream.send(record, headers, line).await,
         }
     }
 
@@ -239,7 +242,7 @@ impl Engine {
         is_stopped: &dyn Fn() -> bool,
     ) -> usize {
         let Some(producer) = self.active() else {
-            return self.own.send_some(partition, records, lines).await;
+            return self.stream.send_some(partition, records, lines).await;
         };
 
         let is_suited = |&&(key, value): &&KeyAndValue<'_>| {
@@ -258,7 +261,7 @@ impl Engine {
     /// Returns false if there are failures to take or records to hand over before it can finish.
     pub(super) async fn flush(&mut self) -> bool {
         let Some(producer) = self.active() else {
-            return self.carried.is_empty() && self.own.flush().await;
+            return self.carried.is_empty() && self.stream.flush().await;
         };
 
         let carried = producer.flush();
@@ -270,20 +273,20 @@ impl Engine {
     pub async fn wait_for_failure(&mut self) {
         match self.active() {
             Some(producer) => producer.wait_for_failure().await,
-            None => self.own.wait_for_failure().await,
+            None => self.stream.wait_for_failure().await,
         }
     }
 
     pub(super) fn take_failures(&mut self) -> Vec<Failure> {
-        let mut failures = Vec::from_iter(self.librdkafka.iter().flat_map(Producer::take_failures));
+        let mut failures: Vec<_> = self.librdkafka.iter().flat_map(Producer::take_failures).collect();
 
         failures.append(&mut self.failures);
-        failures.extend(self.own.take_failures());
+        failures.extend(self.stream.take_failures());
         failures
     }
 
     pub fn failed_partitions(&self) -> Vec<TopicPartition> {
-        let mut partitions = self.own.failed_partitions();
+        let mut partitions = self.stream.failed_partitions();
         partitions.extend(self.librdkafka.iter().flat_map(Producer::failed_partitions));
 
         partitions.sort();
@@ -295,21 +298,21 @@ impl Engine {
     pub async fn was_topic_recreated(&self) -> bool {
         match (&self.librdkafka, &self.found) {
             (Some(_), Some((_, identity))) => identity.was_recreated().await,
-            _ => self.own.was_topic_recreated(),
+            _ => self.stream.was_topic_recreated(),
         }
     }
 
     pub fn backlog(&self) -> Backlog {
-        let counted = (self.own.backlog(), self.handles.clone());
-        let discarded = (self.own.backlog(), self.handles.clone());
+        let counted = (self.stream.backlog(), self.handles.clone());
+        let discarded = (self.stream.backlog(), self.handles.clone());
 
         let count = move || {
-            let (own, handles) = &counted;
-            own.records() + handles.get().map_or(0, |handles| handles.backlog.records())
+            let (of_stream, handles) = &counted;
+            of_stream.records() + handles.get().map_or(0, |handles| handles.backlog.records())
         };
         let discard = move || {
-            let (own, handles) = &discarded;
-            own.discard();
+            let (of_stream, handles) = &discarded;
+            of_stream.discard();
 
             if let Some(handles) = handles.get() {
                 handles.backlog.discard();
@@ -319,10 +322,10 @@ impl Engine {
     }
 
     pub fn acknowledged(&self) -> Box<dyn Fn() -> u64 + Send + Sync> {
-        let own = self.own.acknowledged();
+        let of_stream = self.stream.acknowledged();
         let handles = self.handles.clone();
 
-        Box::new(move || own() + handles.get().map_or(0, |handles| (handles.acknowledged)()))
+        Box::new(move || of_stream() + handles.get().map_or(0, |handles| (handles.acknowledged)()))
     }
 
     /// For a process that is about to exit.

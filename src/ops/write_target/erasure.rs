@@ -313,19 +313,16 @@ impl Erasure {
         let written = Vec::from_iter(self.partitions.iter().flatten());
         let mut notes = Vec::new();
 
-        match &self.found {
-            Some(found) => {
-                notes.push(format!("wrote a tombstone to {}", wording::list("partition", &written)));
+        if let Some(found) = &self.found {
+            notes.push(format!("wrote a tombstone to {}", wording::list("partition", &written)));
 
-                let left = self.left_partitions(found);
-                if !left.is_empty() {
-                    let left = wording::list("partition", &left);
-                    notes.push(format!(
-                        "note: the key keeps its value in {left}; omit -p to erase it there"
-                    ));
-                }
+            let left = self.left_partitions(found);
+            if !left.is_empty() {
+                let left = wording::list("partition", &left);
+                notes.push(format!(
+                    "note: the key keeps its value in {left}; omit -p to erase it there"
+                ));
             }
-            None => {}
         }
 
         notes.push(format!("note: {}", Removal::of(&self.limits)));

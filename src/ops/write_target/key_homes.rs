@@ -236,9 +236,9 @@ impl KeyHomes {
                 self.partitions
             ),
             format!(
-                "write the first such key with '-p {old_home}'. To move all keys for good, export the topic with \
-                 'kt consume -o jsonl', and import that into a new one with 'kt produce --input-format jsonl \
-                 --ignore-partitions'"
+                "export the topic with 'kt consume -o jsonl', and import that into a new one with 'kt produce \
+                 --input-format jsonl --ignore-partitions'. Or send each key by itself to its old partition, which is \
+                 '-p {old_home}' for the first that was refused"
             ),
         ))
     }

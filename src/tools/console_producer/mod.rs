@@ -301,7 +301,6 @@ pub(crate) async fn run(ui: &mut Ui, target: &Target, request: Produce) -> CliRe
         },
         splitting: syntax.splitting.clone(),
         dialogue: None,
-        is_sync: request.is_sync,
         numbers_bad_lines: syntax.is_json || syntax.formats.has_any() || syntax.fixed.key_field.is_some(),
     };
     let parser = Parser {

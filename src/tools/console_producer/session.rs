@@ -39,7 +39,6 @@ pub(super) struct Session<'a> {
     pub feedback: Feedback,
     pub splitting: Splitting,
     pub dialogue: Option<Dialogue>,
-    pub is_sync: bool,
     /// Whether an error begins with the number of its line. The messages of Kafka's line reader contain it already.
     pub numbers_bad_lines: bool,
 }
@@ -459,10 +458,8 @@ impl Session<'_> {
             Ok(())
         } else if self.has_failures() && self.is_atomic() {
             ui.print_err("the transaction was aborted, so no record was committed")
-        } else if self.has_failures() && accounts && !self.is_sync {
-            report::print_summary(ui, &self.sender)
         } else if self.has_failures() && accounts {
-            ui.print_err(&self.acknowledgements()())
+            report::print_summary(ui, &self.sender)
         } else {
             Ok(())
         }

@@ -560,6 +560,32 @@ fn a_console_producer_accounts_for_each_line_after_any_failure() {
 }
 
 #[test]
+fn a_batch_without_retries_left_does_not_cost_a_leaderless_partition_its_records() {
+    let (user, _broker) = User::with_broker("--nodes 3");
+    user.succeed("kt topics create t --replica-assignment 2,3 && kt broker-ctl stop 3");
+    user.succeed(
+        "kt broker-ctl fail Produce NOT_ENOUGH_REPLICAS client=console-producer times=4 && seq -f %g:v 20 > input",
+    );
+
+    let mut producer = user.start("kt console-producer t -K : --file input");
+    producer.wait_for("there is no leader");
+    user.succeed("kt broker-ctl restart 3");
+
+    let (exit, said) = producer.finish();
+    let written = user.rows("kt consume t -p 1").len();
+    assert!(exit == 1 && written > 0, "{said}");
+    assert!(said.contains(&format!("{written} records written")), "{said}");
+}
+
+#[test]
+fn a_record_that_is_sent_alone_is_accounted_for() {
+    let (user, _broker) = User::with_broker("--topic t:1");
+    user.succeed("kt broker-ctl fail Produce REQUEST_TIMED_OUT after=2");
+
+    user.fail("seq 9 | kt console-producer t --sync", "unknown: line 3");
+}
+
+#[test]
 fn a_line_that_the_topic_rejects_costs_a_console_producer_no_other() {
     let (user, _broker) = User::with_broker("");
     user.succeed("kt topics create t -p 3 --config cleanup.policy=compact --config max.message.bytes=2000");

@@ -2,8 +2,8 @@
 //!
 //! After a failure or a timeout, librdkafka takes a new producer epoch and numbers all records anew. Those that a broker
 //! has already stored are then written again. So kt turns off librdkafka's delivery timeout, and lets a rejected batch
-//! be a fatal error (`enable.gapless.guarantee`). Once a batch has failed or a record
-//! is overdue, the healthy partitions get a moment to finish, and the remaining records are purged.
+//! be a fatal error (`enable.gapless.guarantee`). Once a batch has failed, the producer takes no more
+//! records. Those that it has are purged after a fatal error, or a moment after the first is overdue.
 //!
 //! With one request in flight, only the first batch of each partition can have been sent. Its records are unknown. The
 //! later ones are *carried* over, unless they are overdue.
@@ -97,7 +97,7 @@ impl BatchSize {
 
 pub(super) struct Handover {
     pub ages: Ages,
-    batch_limit: BatchSize,
+    pub batch_limit: BatchSize,
     has_stopped: AtomicBool,
     /// Whether the caller has discarded the backlog, so that nothing is carried over.
     pub is_abandoned: AtomicBool,
@@ -132,7 +132,11 @@ impl Handover {
     /// Takes all records from a producer that has stopped. Only the thread that sends may do this, or a later record
     /// could overtake them.
     pub fn drain(&self, client: &Arc<Client>) -> Vec<Carried> {
-        // After a fatal error, librdkafka only waits for the responses.
+        // A batch that has run out of retries does not keep the others from being delivered.
+        let is_over = || client.client().fatal_error().is_some() || !self.returned.lock().is_empty();
+        flush_until(client, || is_over() || self.ages.is_any_overdue());
+
+        // The healthy partitions may finish. After a fatal error, librdkafka only waits for its responses.
         let since = Instant::now();
         flush_until(client, || since.elapsed() > DRAIN_LIMIT);
 

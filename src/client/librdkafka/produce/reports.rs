@@ -32,8 +32,16 @@ pub(super) struct Reports {
     pub failed_partitions: Mutex<BTreeSet<TopicPartition>>,
     /// Whether a batch has failed after it was sent.
     has_failed_batch: AtomicBool,
-    /// For each partition, the offset after the last record that is known to be written once.
-    end_offsets: Mutex<HashMap<i32, i64>>,
+    positions: Mutex<HashMap<i32, Position>>,
+}
+
+/// How far a partition has acknowledged this producer's records.
+#[derive(Debug, Default)]
+struct Position {
+    /// The offset after the last one.
+    end: i64,
+    /// The records before this offset may have an earlier copy.
+    suspect_end: i64,
 }
 
 impl Reports {
@@ -81,8 +89,8 @@ impl Reports {
 
     /// For a record that librdkafka reports as written.
     pub fn note_success(&self, message: &BorrowedMessage<'_>, line: u64) {
-        if self.handover.is_some()
-            && let Err(unproven) = self.check_written_once(message)
+        if let Some(handover) = &self.handover
+            && let Err(unproven) = self.check_written_once(message, handover.batch_limit.records)
         {
             let may_be_written = true;
             return self.fail(message, line, unproven, may_be_written);
@@ -101,24 +109,28 @@ impl Reports {
         }
     }
 
-    fn check_written_once(&self, message: &BorrowedMessage<'_>) -> Result<(), ApiError> {
+    fn check_written_once(&self, message: &BorrowedMessage<'_>, batch_records: usize) -> Result<(), ApiError> {
         // SAFETY: the message is alive, and is that of a delivery report.
         unsafe { check_acknowledged(message.ptr()) }?;
 
-        let mut end_offsets = self.end_offsets.lock();
-        let end_offset = end_offsets.entry(message.partition()).or_default();
+        let mut positions = self.positions.lock();
+        let position = positions.entry(message.partition()).or_default();
+        let offset = message.offset();
 
         // A failed batch leaves a gap in its partition's sequence, after which librdkafka takes a new epoch for all
         // partitions. A broker does not recognize a retry in the new epoch. Its first copy would lie between the last
-        // acknowledged record and this one.
-        if self.has_failed_batch() && message.offset() > *end_offset {
+        // acknowledged record and this one, so it has at most that many records.
+        if self.has_failed_batch() && offset > position.end {
+            let skipped = offset - position.end;
+            position.suspect_end = offset + skipped.min(batch_records as i64);
+        }
+        position.end = position.end.max(offset + 1);
+
+        if (0..position.suspect_end).contains(&offset) {
             return Err(ApiError::kafka(
-                "records may have been written twice: after another batch has failed, the broker cannot recognize a \
-                 retry",
+                "records were written, but possibly twice, because another batch had run out of retries",
             ));
         }
-
-        *end_offset = (message.offset() + 1).max(*end_offset);
         Ok(())
     }
 }
