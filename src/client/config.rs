@@ -76,6 +76,16 @@ pub struct Address {
     pub port: u16,
 }
 
+impl Address {
+    /// Whether the host is this machine, by its name alone.
+    #[doc(hidden)]
+    pub fn is_loopback(&self) -> bool {
+        let ip = self.host.parse::<std::net::IpAddr>();
+
+        self.host.eq_ignore_ascii_case("localhost") || ip.is_ok_and(|ip| ip.is_loopback())
+    }
+}
+
 impl std::fmt::Display for Address {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         if self.host.contains(':') {

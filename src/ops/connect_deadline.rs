@@ -534,7 +534,7 @@ fn advice(finding: &Finding, servers: &Servers, route: &Route) -> String {
         Refusal::Tls(_) => String::new(),
         Refusal::Login(_) => "check sasl.mechanism and sasl.jaas.config in the client properties".to_owned(),
         _ if route.diverts(&failure.address) => "check --via and --map, and that the cluster is up".to_owned(),
-        Refusal::Refused if is_local(&failure.address) => format!(
+        Refusal::Refused if failure.address.is_loopback() => format!(
             "start a broker with 'kt broker --port {}', or set --bootstrap-server",
             failure.address.port
         ),
@@ -565,9 +565,4 @@ pub fn way_to_brokers(server: &Address, view: &View) -> String {
         format!("add --map '{first}=HOST:PORT' and the like for each broker, or --via ssh://HOST")
     };
     format!("{option}, or {AT_THE_BROKERS}")
-}
-
-fn is_local(address: &Address) -> bool {
-    let ip = address.host.parse::<std::net::IpAddr>();
-    address.host.eq_ignore_ascii_case("localhost") || ip.is_ok_and(|ip| ip.is_loopback())
 }

@@ -88,7 +88,7 @@ impl Destination {
             is_new,
             may_write: operations == i32::MIN || operations & WRITE != 0,
             remembers_producers: has_kip_360(&admin).await,
-            is_near: admin.is_near(),
+            is_near: admin.is_near() || is_on_this_machine(&admin).await,
         };
         let identity = TopicIdentity {
             admin: admin.with_timeout(IDENTITY_TIMEOUT),
@@ -153,6 +153,16 @@ pub(super) fn batch_bytes(config: &DataConfig) -> usize {
     let given = config.rdkafka.get("batch.size").and_then(|bytes| bytes.parse().ok());
 
     given.unwrap_or(KAFKAS_BATCH_BYTES)
+}
+
+/// Such a cluster responds slowly only because it is busy, and more requests in flight would not help.
+async fn is_on_this_machine(admin: &Admin) -> bool {
+    let Ok(cluster) = admin.cluster().await else {
+        return false;
+    };
+    let are_loopback = cluster.nodes.values().all(|node| node.address().is_loopback());
+
+    are_loopback && admin.observer().route().is_direct()
 }
 
 async fn has_kip_360(admin: &Admin) -> bool {
