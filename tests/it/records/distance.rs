@@ -166,23 +166,25 @@ fn a_copy_takes_fewer_round_trips_than_there_are_groups() {
 }
 
 #[test]
-fn the_script_sends_at_most_one_request_for_each_partition_unless_a_batch_size_is_set() {
+fn the_script_sends_one_request_for_each_partition_unless_a_batch_size_is_set() {
     let (user, _broker) = User::with_broker("--topic t:4 --topic single:1");
     user.succeed("kt install-links bin && seq -f %0199g 2000 | nl -w1 > input");
 
-    let requests = |options: &str| {
-        let network = Network::to(&user.servers);
+    // The broker counts the requests. Behind a relay, a busy one would look distant, and get kt's own producer.
+    let requests = |options: &str| -> usize {
+        user.succeed("kt broker-ctl heal && kt broker-ctl delay Produce 1ms");
         user.succeed(&format!(
-            "kafka-console-producer.sh --bootstrap-server {} --command-property kt.map={} --timeout 60000 \
+            "kafka-console-producer.sh --bootstrap-server {} --timeout 60000 --request-timeout-ms 30000 \
              --reader-property parse.key=true {options} < input",
-            user.servers, network.map
+            user.servers
         ));
-        network.count(Produce)
+
+        let fired = user.succeed("kt broker-ctl show fired | grep Produce | tail -1");
+        fired.split_whitespace().nth(3).unwrap().parse().unwrap()
     };
 
-    // A busy machine can look like a distant cluster, whose requests have a batch for each partition.
-    assert!(requests("--topic t") <= 4);
-    assert!(requests("--topic t --batch-size 16384") >= 6);
+    assert_eq!(requests("--topic t"), 4);
+    assert!(requests("--topic t --batch-size 16384") >= 24);
     assert!(requests("--topic single") >= 24, "Java's batches suit one partition");
 }
 
