@@ -46,6 +46,7 @@ impl Observer {
         self.0.wait_limit.has_given_up.send_replace(true);
     }
 
+    #[cfg(feature = "librdkafka")]
     pub(crate) fn has_given_up(&self) -> bool {
         *self.0.wait_limit.has_given_up.borrow()
     }

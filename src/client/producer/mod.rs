@@ -73,7 +73,6 @@ use uuid::Uuid;
 use self::batch::Batch;
 pub use self::destination::{Destination, Destinations};
 pub use self::error::{Error, is_about_the_producer};
-#[cfg(feature = "librdkafka")]
 pub use self::key_placement::{KeyPlacement, crc32_partition_of, fnv1a_partition_of, partition_of};
 use self::link::FlowControl;
 pub use self::outbox::{OnRefusal, Outbox, Outgoing, Receipt};
