@@ -119,6 +119,23 @@ fn a_name_that_is_taken_by_a_topic_in_deletion_is_tried_again() {
     );
 }
 
+/// A broker that forwards a request to a new controller sends it twice, which looks the same to the client.
+#[test]
+fn a_topic_that_appears_during_its_creation_counts_only_if_it_is_as_requested() {
+    let (user, _broker) = User::with_broker("");
+
+    for (topic, partitions, expected) in [("same", 2, 0), ("other", 3, 1)] {
+        let (code, output) = race(
+            &user,
+            "request CreateTopics",
+            &format!("kt topics create {topic} -p 2"),
+            &format!("kt topics create {topic} -p {partitions}"),
+        );
+
+        assert_eq!(code, expected, "{output}");
+    }
+}
+
 #[test]
 fn a_topic_that_another_job_has_just_deleted_satisfies_if_exists() {
     let (user, _broker) = User::with_broker("--topic a:1 --topic b:1");

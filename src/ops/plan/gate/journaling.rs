@@ -114,12 +114,12 @@ impl Gate {
         let unanswered_before = admin.changes().unanswered();
         let mut responses = plan.send(admin).await;
 
-        // The client retries a request whose response was lost. The cluster may then reject the retry because the
-        // first attempt has succeeded.
+        plan.accept_changes_made_already(admin, &mut responses).await;
+
         let has_lost_response = admin.changes().unanswered() > unanswered_before;
         let has_sent_anything = has_lost_response || admin.changes().answered() > answered_before;
         if has_lost_response {
-            plan.correct_responses_to_retries(admin, &mut responses).await;
+            plan.credit_lost_requests(&mut responses);
         }
 
         journal_created_topics(reader, plan, &responses, draft).await;
@@ -287,22 +287,27 @@ fn was_bound_to_fail(edit: &Edit) -> bool {
 }
 
 impl<C: Change> Plan<C> {
-    /// Corrects the responses to a request that was retried because its first response was lost, so that they also
-    /// show what the first attempt has done.
-    async fn correct_responses_to_retries(&self, admin: &Admin, responses: &mut Each<C::Done>) {
+    /// Turns an error into a success if the change was missing before it was sent, and is there now.
+    ///
+    /// The controller rejects a request whose first attempt has succeeded. The client cannot always see that there were
+    /// two: when the controller changes, the broker that forwards the request sends it again.
+    async fn accept_changes_made_already(&self, admin: &Admin, responses: &mut Each<C::Done>) {
+        let was_missing = |edit: &Edit| edit.before != State::Unknown && !was_bound_to_fail(edit);
+
         for (index, response) in responses.iter_mut().enumerate() {
-            // An error becomes a success if the change was missing before the first attempt, and is there now.
-            let was_missing = |edit: &Edit| edit.before != State::Unknown && !was_bound_to_fail(edit);
             if let Err(e) = response
                 && self.edits_of(index).iter().all(was_missing)
                 && let Some(done) = self.changes[index].made_already(admin, e).await
             {
                 *response = Ok(done);
             }
+        }
+    }
 
-            // A success can be incomplete. For example, a retried deletion does not list the ACLs that the first
-            // attempt has deleted.
-            if let Some(Ok(present)) = self.present.get(index) {
+    /// Completes the responses to a retry. For example, a second deletion does not list the ACLs that the first has deleted.
+    fn credit_lost_requests(&self, responses: &mut Each<C::Done>) {
+        for (index, response) in responses.iter_mut().enumerate() {
+            if let Some(present) = self.present_of(index) {
                 self.changes[index].credit_lost_request(present, response);
             }
         }
