@@ -52,7 +52,7 @@ pub mod time;
 pub mod topics;
 pub mod visible;
 pub mod words;
-pub mod write_target;
+pub mod writes;
 
 /// A filter on names, such as those of topics or groups. It returns true for a name that matches.
 pub type Names = Box<dyn Fn(&str) -> bool + Send + Sync>;

@@ -4,7 +4,7 @@ use kt_ops::harm::Harm;
 use kt_ops::records::Decoder;
 use kt_ops::records::decode::Primitive;
 use kt_ops::records::path::Part;
-use kt_ops::write_target::Target;
+use kt_ops::writes::Target;
 
 use super::{Decoding, Error, Result, Setup, Unspecified};
 use crate::json_record::{JsonRecord, Label};

@@ -12,7 +12,7 @@ use std::sync::Arc;
 use kt_ops::harm::{Consent, Harm, HarmId, Refused};
 use kt_ops::operations::Command;
 use kt_ops::records::path::Part;
-use kt_ops::write_target::{Facts, Finding, Fit, KeyPartitioner, Needs, Placement, Retention, Target};
+use kt_ops::writes::{Facts, Finding, Fit, KeyPartitioner, Needs, Placement, Retention, Target};
 
 use self::read_ahead::ReadAhead;
 pub use self::rereadable::Rereadable;

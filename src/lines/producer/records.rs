@@ -5,7 +5,7 @@ use std::ops::Range;
 use kt_client::produce::KeyAndValue;
 use kt_ops::harm::Harm;
 use kt_ops::records::path::Part;
-use kt_ops::write_target::{KeyPartitioner, Outline, Placement};
+use kt_ops::writes::{KeyPartitioner, Outline, Placement};
 
 use super::hints;
 use super::source::Notes;

@@ -48,7 +48,6 @@ pub(crate) mod propagation;
 pub mod quotas;
 mod review;
 pub mod scram;
-pub mod send;
 pub mod stages;
 pub mod stale;
 pub mod undo;

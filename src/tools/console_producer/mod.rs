@@ -33,7 +33,7 @@ use kt_lines::format::{self, Format, Formats, Setup, Writer};
 use kt_lines::guard::Guard;
 use kt_lines::producer::{Csv, Fixed, Interrupt, LineReader, Parser, Sender, Settings, Splitting};
 use kt_ops::harm::{Harm, HarmId};
-use kt_ops::write_target::Target as TopicCheck;
+use kt_ops::writes::Target as TopicCheck;
 use tokio::sync::Notify;
 
 use self::receipts::Receipts;

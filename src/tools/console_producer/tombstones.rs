@@ -5,7 +5,7 @@ use kt_frame::ui::progress::Work;
 use kt_frame::{CliError, CliResult, Ui};
 use kt_lines::format::Writer;
 use kt_lines::producer::{Fixed, Record};
-use kt_ops::write_target::{Erasure, Miss, Target};
+use kt_ops::writes::{Erasure, Miss, Target};
 
 pub(super) async fn plan(
     ui: &Ui,

@@ -69,12 +69,12 @@ fn every_writer_has_a_row() {
     assert_eq!(
         unlisted,
         BTreeSet::new(),
-        "a new writer checks its topic with kt_ops::write_target, and gets a row"
+        "a new writer checks its topic with kt_ops::writes, and gets a row"
     );
 
     for check in WRITERS.iter().filter_map(|(_, check)| *check) {
         let text = std::fs::read_to_string(sources.join(check)).unwrap();
-        assert!(text.contains("kt_ops::write_target::"), "{check}");
+        assert!(text.contains("kt_ops::writes::"), "{check}");
     }
 }
 

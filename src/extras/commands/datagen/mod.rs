@@ -23,7 +23,7 @@ use kt_frame::{CliError, CliResult, Ui};
 use kt_lines::format::{self, Formats};
 use kt_ops::harm::HarmId;
 use kt_ops::records::path::Part;
-use kt_ops::write_target::{Intent, Outline, Target};
+use kt_ops::writes::{Intent, Outline, Target};
 use kt_schemas::record::Dialect;
 use kt_schemas::value::Value;
 use serde_json::json;

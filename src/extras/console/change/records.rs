@@ -2,8 +2,8 @@
 
 use kt_formats::TopicPartition;
 use kt_ops::operations::Command;
-use kt_ops::plan::send::{SendRecord, choose_partition};
-use kt_ops::write_target::{Outline, Target};
+use kt_ops::writes::single::{SendRecord, choose_partition};
+use kt_ops::writes::{Outline, Target};
 use maud::{Html, html};
 use serde_json::json;
 

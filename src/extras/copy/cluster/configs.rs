@@ -16,7 +16,7 @@ use std::time::Duration;
 
 use kt_client::admin::{Admin, ConfigEntry, ConfigSource, ResourceType};
 use kt_formats::wire::ErrorCode;
-use kt_ops::write_target::Limits;
+use kt_ops::writes::Limits;
 use serde::{Deserialize, Serialize};
 
 use super::survey::{self, setting};

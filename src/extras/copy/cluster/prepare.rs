@@ -21,7 +21,7 @@ use kt_ops::acls::changes::AddAcls;
 use kt_ops::configs::changes::AlterConfigs;
 use kt_ops::plan::{Edit, Gate, Occasion, Outcome, Plans, Resource};
 use kt_ops::topics::changes::{AddPartitions, Definition};
-use kt_ops::write_target::Limits;
+use kt_ops::writes::Limits;
 use tokio::time::Instant;
 
 use super::Writer;

@@ -10,7 +10,7 @@ use kt_client::admin::{ConfigResource, DescribeConfigsOptions, ResourceType};
 use kt_formats::TopicPartition;
 use kt_ops::records::Received;
 use kt_ops::storage;
-use kt_ops::write_target::Limits;
+use kt_ops::writes::Limits;
 
 use super::headers::SOURCE;
 use crate::{Result, Source};

@@ -18,7 +18,7 @@ use kt_client::wording;
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 use kt_ops::records::{Chunk, Span};
-use kt_ops::write_target::{self, Retention};
+use kt_ops::writes::{self, Retention};
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
@@ -38,9 +38,9 @@ pub struct Job {
     pub sink: Sink,
     /// A job counts only the timestamps of its records: a topic with a size limit is meant to drop its old ones.
     /// `None` if the target keeps all that the source keeps, or has the retention that the statement names.
-    pub target_check: Option<tokio::sync::Mutex<write_target::Target>>,
+    pub target_check: Option<tokio::sync::Mutex<writes::Target>>,
     /// `None` if the job has created its target, or the user accepts split keys.
-    pub key_check: Option<tokio::sync::Mutex<write_target::Target>>,
+    pub key_check: Option<tokio::sync::Mutex<writes::Target>>,
     pub has_aggregates: bool,
     /// False only if a job without aggregates cannot have one, for example for lack of permissions.
     pub has_state_topic: bool,

@@ -4,7 +4,7 @@ use datafusion::arrow::array::{Array, ArrayRef, AsArray, RecordBatch, new_null_a
 use datafusion::arrow::datatypes::{DataType, Float64Type, Int32Type, Int64Type, TimestampMillisecondType};
 use kt_client::producer::{Destination, Outbox, Outgoing};
 use kt_ops::subjects;
-use kt_ops::write_target::{Outline, Retention};
+use kt_ops::writes::{Outline, Retention};
 use kt_schemas::SchemaType;
 use kt_schemas::client::{ClientError, SchemaText};
 use kt_schemas::kind::Kind;

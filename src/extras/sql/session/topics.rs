@@ -4,7 +4,7 @@ use kt_client::admin::{ConfigEntry, ConfigResource, ConfigSource, DescribeConfig
 use kt_ops::harm::{Harm, HarmId};
 use kt_ops::operations::Command;
 use kt_ops::storage::{Topic, describe_new};
-use kt_ops::write_target::{Limits, Target};
+use kt_ops::writes::{Limits, Target};
 
 use super::{Session, Writing};
 use crate::error::{Error, Result, refuse};

@@ -29,7 +29,7 @@ use super::wording::HIDDEN_POLICY;
 use super::{Cause, IMMINENT_MS, Threat};
 use crate::lag::Report;
 use crate::plan::State;
-use crate::write_target::Target;
+use crate::writes::Target;
 
 /// The number of topics per DescribeConfigs request. The configs of a topic take about 10 kB with their synonyms.
 const TOPICS_AT_ONCE: usize = 500;

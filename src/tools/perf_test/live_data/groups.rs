@@ -12,7 +12,7 @@ use kt_frame::Ui;
 use kt_ops::groups::TEST_MARK;
 use kt_ops::harm::{Harm, HarmId};
 use kt_ops::lag::{self, Group, Member, PartitionLag, Report};
-use kt_ops::write_target::Extents;
+use kt_ops::writes::Extents;
 
 use super::sample::Sample;
 use super::{Checks, TEST_CLIENT_IDS};

@@ -148,7 +148,7 @@ impl Checks {
             parts.push(Part::Key);
         }
 
-        let mut target = kt_ops::write_target::Target::of_client(&props, topic);
+        let mut target = kt_ops::writes::Target::of_client(&props, topic);
         let is_named = false;
         target.ask_registry(registry::connect(&props).ok()?, &parts, is_named);
 

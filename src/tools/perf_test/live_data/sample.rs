@@ -3,7 +3,7 @@
 use kt_client::props::Properties;
 use kt_formats::record::Record;
 use kt_ops::records::decode::plausible_schema_id;
-use kt_ops::write_target::{Extents, Target};
+use kt_ops::writes::{Extents, Target};
 use kt_perf::payloads::is_generated;
 
 use super::{LOOKUP_TIMEOUT, Values};

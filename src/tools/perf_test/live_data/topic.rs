@@ -8,7 +8,7 @@ use kt_client::admin::{
 };
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
-use kt_ops::write_target::{Extents, Limits};
+use kt_ops::writes::{Extents, Limits};
 
 /// The bits of `AclOperation.READ` and `DESCRIBE_CONFIGS` in a topic's authorized operations.
 const READ: i32 = 1 << 3;

@@ -8,8 +8,8 @@ use kt_formats::boxed;
 
 use kt_formats::wire::ErrorCode;
 
-use super::Resource;
-use super::actions::Action;
+use crate::plan::Resource;
+use crate::plan::actions::Action;
 
 /// A record to produce. Its timestamp is the time at which it is sent.
 #[derive(Clone, Debug)]

@@ -7,16 +7,17 @@
 mod admission;
 mod creation;
 mod erasure;
-mod finding;
 mod key_homes;
 mod key_layout;
 mod limits;
 mod name;
+mod note;
 mod placement;
 mod repetition;
 mod retention;
 mod sample;
 mod schema_ids;
+pub mod single;
 #[cfg(feature = "schemas")]
 mod subjects;
 
@@ -31,11 +32,11 @@ use tokio::task::JoinHandle;
 pub use self::admission::Intent;
 pub use self::creation::Needs;
 pub use self::erasure::{Erasure, KeySearch, Miss};
-pub use self::finding::Finding;
 use self::key_homes::KeyHomes;
 pub use self::key_layout::{KeyLayout, Partitioner};
 pub use self::limits::Limits;
 pub use self::name::misspelled_topic;
+pub use self::note::Finding;
 pub use self::placement::{Content, Fit, KeyPartitioner, Placement};
 pub use self::retention::{Outline, Retention};
 pub use self::sample::Extents;
