@@ -17,6 +17,7 @@ pub mod lang;
 pub mod number;
 pub mod output;
 pub mod pattern;
+pub mod perf_clients;
 pub mod properties;
 pub mod random;
 pub mod re2;

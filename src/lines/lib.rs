@@ -9,7 +9,6 @@ use kt_test_env as _;
 
 mod exported;
 pub mod format;
-pub mod guard;
 mod json_line;
 pub mod json_record;
 pub mod producer;

@@ -13,11 +13,6 @@ use kt_client::props::Properties;
 
 use crate::{Error, Result};
 
-/// The defaults of `client.id`.
-pub const PRODUCER_ID: &str = "perf-producer-client";
-pub const CONSUMER_ID: &str = "perf-consumer-client";
-pub const SHARE_CONSUMER_ID: &str = "perf-share-consumer-client";
-
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Library {
     /// kt's own client, with the defaults, the batching and the pipelining of Java's.
@@ -101,6 +96,10 @@ impl Topic {
     }
 
     /// Returns a producer that is ready for its first record.
+    #[expect(
+        clippy::disallowed_methods,
+        reason = "perf-test has passed the gate before it starts a test"
+    )]
     pub async fn connect(
         self,
         props: Properties,
@@ -125,7 +124,7 @@ pub(crate) fn of_client(props: &Properties, clients: usize, index: usize) -> Pro
 
     for key in ["client.id", "transactional.id", "group.instance.id"] {
         if let Some(id) = props.get(key)
-            && (key != "client.id" || [PRODUCER_ID, CONSUMER_ID, SHARE_CONSUMER_ID].contains(&id))
+            && (key != "client.id" || kt_java::perf_clients::ALL.contains(&id))
         {
             numbered.set(key, format!("{id}-{}", index + 1));
         }

@@ -7,7 +7,7 @@ use rand::{RngExt, SeedableRng};
 use crate::stamp::Stamp;
 
 /// The source of the records.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub enum Payload {
     /// Random capital letters.
     Random(usize),
@@ -18,6 +18,15 @@ pub enum Payload {
 }
 
 impl Payload {
+    /// Whether an earlier run of the same test can have written this value.
+    pub fn includes(&self, value: &[u8]) -> bool {
+        match self {
+            Self::Random(size) => value.len() == *size && value.iter().all(u8::is_ascii_uppercase),
+            Self::Chosen(all) => all.iter().any(|payload| payload == value),
+            Self::Monotonic => !value.is_empty() && value.iter().all(u8::is_ascii_digit),
+        }
+    }
+
     /// `None` if the values grow.
     pub fn mean_bytes(&self) -> Option<f64> {
         match self {

@@ -9,6 +9,7 @@
 //! `settings` (client properties), `ops` (the library under the commands), `changes` (moves, undo and apply), `lag`, `jmx`,
 //! `dispatch` (the spellings of all commands), `layout` (the product needs no extra), `interop`
 //! (other clients), `pipeline` (expect, datagen, dead letters, analyze), `reach` (tunnels and `kt proxy`) and `manual` (the examples of the docs).
+#![expect(clippy::disallowed_methods, reason = "tests of the producers use them directly")]
 #![allow(
     unsafe_code,
     clippy::unwrap_used,

@@ -115,6 +115,7 @@ impl Client {
         Ok(self.write_with(Options::default(), topic, records).await?)
     }
 
+    #[expect(clippy::disallowed_methods, reason = "chaos writes its own records")]
     pub async fn write_and_abort(&self, topic: &str, records: &[InputRecord]) -> Result {
         let options = Options {
             identity: Identity::Transactional("kt-chaos".to_owned()),
@@ -129,6 +130,7 @@ impl Client {
         Ok(())
     }
 
+    #[expect(clippy::disallowed_methods, reason = "chaos writes its own records")]
     async fn write_with(&self, options: Options, topic: &str, records: &[InputRecord]) -> Result<(), Error> {
         let mut producer = Producer::start(self.admin.clone(), options).await?;
         let destination = producer.destination(&topic.into(), None).await?;

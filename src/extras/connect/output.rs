@@ -25,6 +25,10 @@ pub(crate) struct Output {
 
 impl Output {
     /// With a transactional id, this fences its earlier producers. A call fails once it has taken `patience`.
+    #[expect(
+        clippy::disallowed_methods,
+        reason = "a worker writes what its connectors say, as Kafka's does"
+    )]
     pub async fn new(
         props: &Properties,
         transactional_id: Option<String>,

@@ -213,6 +213,16 @@ impl From<kt_schemas::client::ClientError> for Failure {
     }
 }
 
+impl From<kt_ops::writes::Error> for Failure {
+    fn from(e: kt_ops::writes::Error) -> Self {
+        match e {
+            kt_ops::writes::Error::Harm(refused) => refused.into(),
+            kt_ops::writes::Error::Request(e) => e.into(),
+            other => Self::invalid(other.to_string()),
+        }
+    }
+}
+
 impl From<kt_pipeline::Error> for Failure {
     fn from(e: kt_pipeline::Error) -> Self {
         match e {

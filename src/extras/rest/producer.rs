@@ -89,6 +89,10 @@ impl Producers {
         found.await.map_err(|e| self.failure(e))
     }
 
+    #[expect(
+        clippy::disallowed_methods,
+        reason = "the server's clients choose the topics, as with Kafka's REST Proxy"
+    )]
     async fn producer(&self) -> Result<Producer> {
         if let Some(producer) = self.idle.lock().pop() {
             return Ok(producer);

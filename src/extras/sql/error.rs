@@ -9,7 +9,7 @@ use datafusion::sql::sqlparser::parser::ParserError;
 use kt_client::{ApiError, producer};
 use kt_formats::wire::ErrorCode;
 use kt_ops::harm::Refused;
-use kt_ops::storage;
+use kt_ops::{storage, writes};
 use kt_schemas::client::ClientError;
 
 use crate::topic::layout::{WINDOW_END, WINDOW_START};
@@ -87,6 +87,16 @@ impl From<storage::Error> for Error {
 impl From<Refused> for Error {
     fn from(refused: Refused) -> Self {
         Self::Other(refused.to_string())
+    }
+}
+
+impl From<writes::Error> for Error {
+    fn from(e: writes::Error) -> Self {
+        match e {
+            writes::Error::Request(e) => e.into(),
+            writes::Error::Producer(e) => e.into(),
+            other => Self::Other(other.to_string()),
+        }
     }
 }
 

@@ -335,6 +335,11 @@ impl Target {
         })
     }
 
+    /// The gate that the command's plans pass.
+    pub fn gate(&self) -> Option<Arc<Gate>> {
+        self.gate.clone()
+    }
+
     /// The servers, comma-separated as in the client property.
     pub fn bootstrap_servers(&self) -> &str {
         servers_of(&self.connect)

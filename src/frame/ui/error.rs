@@ -211,7 +211,7 @@ failures!(
     kt_formats::record::RecordError,
     kt_formats::text::TextError,
     kt_lines::format::Error,
-    kt_lines::guard::Error,
+    kt_ops::writes::Error,
     kt_ops::harm::Refused
 );
 #[cfg(feature = "schemas")]

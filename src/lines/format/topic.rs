@@ -1,7 +1,7 @@
 //! What the schemas of a topic mean for the records that are written to it.
 
 use kt_ops::records::path::Part;
-use kt_ops::writes::Target;
+use kt_ops::writes::WriteGate;
 use kt_schemas::absence::Absence;
 use kt_schemas::kind::Kind;
 use kt_schemas::record::Encoder;
@@ -10,8 +10,8 @@ use super::Setup;
 use super::description::{Description, Direction};
 use crate::producer::{CellType, EmptyCell, Fields};
 
-/// Has the target look for subjects of the keys and values for which the user has chosen no format.
-pub fn look_for_subjects(setup: Setup<'_>, target: &mut Target) {
+/// Has the gate look for subjects of the keys and values for which the user has chosen no format.
+pub fn look_for_subjects(setup: Setup<'_>, gate: &mut WriteGate) {
     let is_unspecified = |part: &Part| matches!(setup.describe(*part, Direction::Write), Ok(Description::Unspecified));
     let parts: Vec<_> = [Part::Key, Part::Value].into_iter().filter(is_unspecified).collect();
 
@@ -20,8 +20,8 @@ pub fn look_for_subjects(setup: Setup<'_>, target: &mut Target) {
     }
 
     match setup.known_registry() {
-        Ok(Some(registry)) => target.ask_registry(registry, &parts, setup.formats.registry_url.is_some()),
-        Ok(None) | Err(_) => target.expect_no_registry(&parts),
+        Ok(Some(registry)) => gate.ask_registry(registry, &parts, setup.formats.registry_url.is_some()),
+        Ok(None) | Err(_) => gate.expect_no_registry(&parts),
     }
 }
 

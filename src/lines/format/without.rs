@@ -4,7 +4,7 @@ use kt_ops::harm::Harm;
 use kt_ops::records::Decoder;
 use kt_ops::records::decode::Primitive;
 use kt_ops::records::path::Part;
-use kt_ops::writes::Target;
+use kt_ops::writes::WriteGate;
 
 use super::{Decoding, Error, Result, Setup, Unspecified};
 use crate::json_record::{JsonRecord, Label};
@@ -27,7 +27,7 @@ pub fn decoder(setup: Setup<'_>, _: Unspecified) -> Result<Decoding<Option<Box<d
     })
 }
 
-pub fn look_for_subjects(_: Setup<'_>, _: &mut Target) {}
+pub fn look_for_subjects(_: Setup<'_>, _: &mut WriteGate) {}
 
 #[derive(Debug)]
 pub struct Writer;

@@ -62,6 +62,10 @@ impl fmt::Debug for Engine {
 
 impl Engine {
     /// `given` are the properties that the user has set.
+    #[expect(
+        clippy::disallowed_methods,
+        reason = "only the sender gives it records, after the gate"
+    )]
     pub fn new(props: &Properties, given: &Properties, settings: &sender::Settings) -> Result<Self, ApiError> {
         // Both producers reject the same settings.
         let effective = kt_client::librdkafka::producer(props)?.props;
@@ -129,6 +133,10 @@ impl Engine {
         self.stream.connect().await
     }
 
+    #[expect(
+        clippy::disallowed_methods,
+        reason = "only the sender gives it records, after the gate"
+    )]
     fn start_librdkafka(&mut self, destination: Destination, options: LibrdkafkaOptions) -> Result<(), ApiError> {
         let mut props = self.props.clone();
         if options.may_widen_buffer {

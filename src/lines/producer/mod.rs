@@ -1,13 +1,15 @@
 //! Sends the lines of a file or a pipe to a topic.
 //!
 //! An [`Input`] reads blocks of lines on a thread of its own, and a [`Parser`] turns each block into [`Records`]. A
-//! [`Sender`] passes them to an [`Engine`], and collects those that fail. [`FailedLines`] saves their lines for a retry.
+//! [`Sender`] passes them through the gate for writes to an [`Engine`], and collects those that fail. [`FailedLines`] saves
+//! their lines for a retry.
 
 mod csv;
 mod documents;
 mod engine;
 mod failed_lines;
 mod failures;
+mod feed;
 mod files;
 mod hints;
 mod input;
@@ -17,6 +19,7 @@ mod parser;
 mod preview;
 mod reader;
 mod records;
+mod rereadable;
 mod sender;
 mod source;
 
@@ -34,9 +37,9 @@ pub use failures::Failures;
 pub use input::{Blocks, Input};
 pub use key_field::{KeyField, NoKeyField};
 pub use parser::{Fixed, Parser};
-pub use preview::{Skimmed, skim};
 pub use reader::{Headers, LineReader, Record};
 pub use records::Records;
+pub use rereadable::Rereadable;
 pub use sender::{Reporter, Sender, Settings};
 pub use source::{HeaderDoubt, Notes, Piece, Source, Splitting};
 
@@ -57,6 +60,9 @@ pub enum Error {
     /// The properties have a `transactional.id`, but no transaction has begun. The text is that of Java's producer.
     #[error("Cannot add partition {topic}-{partition} to transaction before completing a call to initTransactions")]
     NoTransaction { topic: String, partition: i32 },
+    /// The gate has stopped the next records.
+    #[error(transparent)]
+    Refused(#[from] kt_ops::writes::Error),
     /// A record has failed while the sender waited for each one.
     #[error("{}", .0.error.full_text())]
     Record(Box<FailedRecord>),

@@ -3,12 +3,12 @@
 use kt_formats::text::Block;
 use kt_ops::records::decode::plausible_schema_id;
 use kt_ops::records::path::Part;
+use kt_ops::writes::Details;
 use serde_json::Value;
 
 use super::hints;
 use super::key_field::KeyField;
 use super::reader::{Headers, LineReader, Record};
-use super::records::Details;
 pub(super) use super::records::Records;
 use super::source::{Notes, Piece, Splitting};
 use crate::exported;
@@ -59,7 +59,7 @@ impl Parser {
     }
 
     /// Whether records can have other timestamps than the current time.
-    pub fn sets_timestamps(&self) -> bool {
+    fn sets_timestamps(&self) -> bool {
         self.is_json || self.fixed.timestamp.is_some()
     }
 
@@ -134,6 +134,7 @@ impl Parser {
 
         let mut records = self.parse_piece(first, piece).with_notes(first, notes);
         records.wrong = records.wrong.take().or(wrong_row);
+        records.block.is_last = records.wrong.is_some();
         records
     }
 
@@ -157,10 +158,10 @@ impl Parser {
             Piece::Value(value) => self.parse_value(first, value),
         };
 
-        records.harms.extend(harm);
-        records.is_export = is_export;
-        records.source_topic = source_topic;
-        records.fixed_partition = self.fixed.partition;
+        records.block.harms.extend(harm);
+        records.block.is_export = is_export;
+        records.block.source_topic = source_topic;
+        records.block.fixed_partition = self.fixed.partition;
         records
     }
 
@@ -220,11 +221,11 @@ impl Parser {
 
         let mut records = Records::default();
         let has_only_pairs = self.has_only_pairs();
-        records.bytes.reserve(block.text().len());
-        records.places.reserve(block.lines().len());
+        records.block.bytes.reserve(block.text().len());
+        records.block.places.reserve(block.lines().len());
         records.lines.reserve(block.lines().len());
         if !has_only_pairs {
-            records.details.reserve(block.lines().len());
+            records.block.details.reserve(block.lines().len());
         }
 
         let has_coded_bytes = !self.is_json && [Part::Key, Part::Value].into_iter().any(|part| self.is_coded(part));
@@ -249,7 +250,7 @@ impl Parser {
             }
 
             // A blank line may have no record.
-            records.lines.resize(records.places.len(), number);
+            records.lines.resize(records.block.places.len(), number);
         }
         records
     }
@@ -264,18 +265,19 @@ impl Parser {
 
     /// Adds the usual line of an export without an allocation. Returns false for any other line.
     fn add_exported(&self, line: &str, records: &mut Records) -> bool {
-        let start = records.bytes.len();
-        let read = exported::append(line, &mut records.bytes);
+        let start = records.block.bytes.len();
+        let read = exported::append(line, &mut records.block.bytes);
 
         // The writer has to check a schema id.
-        let has_id = |place: &std::ops::Range<usize>| plausible_schema_id(&records.bytes[place.clone()]).is_some();
+        let has_id =
+            |place: &std::ops::Range<usize>| plausible_schema_id(&records.block.bytes[place.clone()]).is_some();
         let Some(read) = read.filter(|read| !read.key.iter().chain(&read.value).any(has_id)) else {
-            records.bytes.truncate(start);
+            records.block.bytes.truncate(start);
             return false;
         };
 
-        records.places.push([read.key, read.value]);
-        records.details.push(Details {
+        records.block.places.push([read.key, read.value]);
+        records.block.details.push(Details {
             partition: self.partition_for(Some(read.partition)),
             timestamp: self.fixed.timestamp.or(Some(read.timestamp)),
             headers: read.headers,
@@ -321,7 +323,7 @@ impl Parser {
 
     fn split_in_place(&self, first: u64, block: Block) -> Records {
         let mut records = Records::default();
-        records.places.reserve(block.lines().len());
+        records.block.places.reserve(block.lines().len());
         records.lines.reserve(block.lines().len());
         let place = |part: &str| {
             let start = part.as_ptr().addr() - block.text().as_ptr().addr();
@@ -330,7 +332,10 @@ impl Parser {
         for (number, line) in (first..).zip(block.lines()) {
             match self.reader.split(number, line) {
                 Ok(parts) => {
-                    records.places.push([parts.key.map(place), parts.value.map(place)]);
+                    records
+                        .block
+                        .places
+                        .push([parts.key.map(place), parts.value.map(place)]);
                     records.lines.push(number);
                 }
                 Err(_) if self.fixed.forgives(line) => {}
@@ -340,7 +345,7 @@ impl Parser {
                 }
             }
         }
-        records.bytes = block.into_text().into_bytes();
+        records.block.bytes = block.into_text().into_bytes();
         records
     }
 
@@ -356,7 +361,7 @@ impl Parser {
             None => None,
         };
 
-        let bytes = &mut records.bytes;
+        let bytes = &mut records.block.bytes;
         let mut places = [None, None];
         let start = bytes.len();
         let sides = [
@@ -380,7 +385,7 @@ impl Parser {
             }
             *place = Some(before..bytes.len());
         }
-        records.places.push(places);
+        records.block.places.push(places);
         Ok(())
     }
 }

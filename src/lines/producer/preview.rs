@@ -3,6 +3,7 @@
 use std::io::{self, BufRead, BufReader, Read};
 use std::sync::{Mutex, PoisonError};
 
+use kt_ops::writes::Skimmed;
 use memchr::memmem::Finder;
 use serde::Deserialize;
 
@@ -20,19 +21,9 @@ struct Placed {
     partition: i32,
 }
 
-#[derive(Debug, Default)]
-#[non_exhaustive]
-pub struct Skimmed {
-    pub highest_partition: Option<i32>,
-    /// No timestamp is older than this. It is 0 if only parsing can tell.
-    pub oldest_ms: Option<i64>,
-}
-
-impl Skimmed {
-    fn add(&mut self, other: &Self) {
-        self.highest_partition = self.highest_partition.max(other.highest_partition);
-        self.oldest_ms = self.oldest_ms.into_iter().chain(other.oldest_ms).min();
-    }
+fn merge(all: &mut Skimmed, other: &Skimmed) {
+    all.highest_partition = all.highest_partition.max(other.highest_partition);
+    all.oldest_ms = all.oldest_ms.into_iter().chain(other.oldest_ms).min();
 }
 
 /// No record is sent before this has ended, so it uses several threads.
@@ -49,7 +40,7 @@ pub fn skim(file: impl Read + Send) -> io::Result<Skimmed> {
 
         for helper in helpers {
             let part = helper.join().map_err(|_| io::Error::other("a thread has failed"))?;
-            skimmed.add(&part?);
+            merge(&mut skimmed, &part?);
         }
         Ok(skimmed)
     })

@@ -10,11 +10,13 @@ use kt_client::produce::OutgoingRecord;
 use kt_client::producer::record::{FailedRecord, Failure, Receipt};
 use kt_client::props::Properties;
 use kt_formats::wire::ErrorCode;
+use kt_ops::writes::{TopicState, WriteGate};
 
 use super::engine::Engine;
 use super::failures::Failures;
+use super::feed::LineFeed;
 use super::parser::Records;
-use super::{Error, Interrupt, Result};
+use super::{Blocks, Error, Interrupt, Rereadable, Result};
 use crate::json_record::ByteHeaders;
 
 /// For how long a failed lookup of the topic also fails later records. Otherwise each would wait for `max.block.ms`.
@@ -22,6 +24,9 @@ const LOOKUP_FAILURE_TIME: Duration = Duration::from_secs(10);
 
 /// Tells the user about records while the input is still being sent.
 pub trait Reporter {
+    /// A line about the input or the topic.
+    fn note(&mut self, line: &str) -> io::Result<()>;
+
     /// `is_new_cause` is false if an earlier record has failed for the same reason.
     fn failed(&mut self, record: &FailedRecord, is_new_cause: bool) -> io::Result<()>;
 
@@ -55,6 +60,10 @@ pub struct Sender {
     pub last_sent_line: u64,
     /// Why no more records can be written, after an error that another attempt would not cure.
     pub fatal_error: Option<ApiError>,
+    /// The input, if it can be read a second time.
+    pub file: Option<Rereadable>,
+    /// `None` for Kafka's script, which does not check its topic.
+    gate: Option<WriteGate>,
     props: Properties,
     settings: Settings,
     topic_is_known: bool,
@@ -63,13 +72,15 @@ pub struct Sender {
 }
 
 impl Sender {
-    pub fn new(producer: Engine, props: &Properties, settings: Settings) -> Self {
+    pub fn new(producer: Engine, gate: Option<WriteGate>, props: &Properties, settings: Settings) -> Self {
         Self {
             producer,
             failures: Failures::default(),
             sent: Arc::default(),
             last_sent_line: 0,
             fatal_error: None,
+            file: None,
+            gate,
             props: props.clone(),
             settings,
             topic_is_known: false,
@@ -83,8 +94,14 @@ impl Sender {
         self.in_transaction = true;
     }
 
-    pub fn has_found_topic(&self) -> bool {
-        self.topic_is_known
+    pub(super) fn topic_state(&self) -> TopicState {
+        if self.producer.is_topic_new() {
+            TopicState::Created
+        } else if self.topic_is_known {
+            TopicState::Found
+        } else {
+            TopicState::Unknown
+        }
     }
 
     fn is_interrupted(&self) -> bool {
@@ -96,8 +113,68 @@ impl Sender {
         self.is_interrupted() || self.producer.is_doomed()
     }
 
-    pub async fn send_records(&mut self, reporter: &mut dyn Reporter, records: &Records) -> Result {
-        if records.details.is_empty() {
+    /// Sends a block, unless the gate refuses it. The gate may read ahead in `blocks`. The run has to end if this is
+    /// cancelled.
+    pub async fn send_records(
+        &mut self,
+        reporter: &mut dyn Reporter,
+        blocks: &mut Blocks,
+        mut records: Records,
+    ) -> Result {
+        self.admit(reporter, blocks, &mut records).await?;
+
+        let warnings = blocks.parser().writer.take_new_warnings();
+        for warning in warnings.iter().chain(&records.warnings) {
+            reporter.note(warning)?;
+        }
+
+        let sent = self.send_admitted(reporter, &records).await;
+        let state = self.topic_state();
+        if let Some(gate) = &mut self.gate {
+            gate.after_sending(records.block, state);
+        }
+
+        self.report_notes(reporter)?;
+        sent
+    }
+
+    async fn admit(&mut self, reporter: &mut dyn Reporter, blocks: &mut Blocks, records: &mut Records) -> Result {
+        // The gate's feed borrows the sender.
+        let Some(mut gate) = self.gate.take() else {
+            return Ok(());
+        };
+
+        let parser = blocks.parser();
+        records.block.harms.extend(parser.writer.harms());
+        let mut feed = LineFeed {
+            sender: self,
+            blocks,
+            parser,
+        };
+        let admitted = gate.admit_from(&mut feed, &mut records.block).await;
+
+        self.gate = Some(gate);
+        self.report_notes(reporter)?;
+        Ok(admitted.map(drop)?)
+    }
+
+    /// Call this when the whole input has been written. It reports what the gate can tell only then.
+    pub async fn finish_checks(&mut self, reporter: &mut dyn Reporter) -> Result {
+        if let Some(gate) = &mut self.gate {
+            gate.finish().await;
+        }
+        self.report_notes(reporter)
+    }
+
+    fn report_notes(&mut self, reporter: &mut dyn Reporter) -> Result {
+        for note in self.gate.iter_mut().flat_map(WriteGate::take_notes) {
+            reporter.note(&note.line())?;
+        }
+        Ok(())
+    }
+
+    async fn send_admitted(&mut self, reporter: &mut dyn Reporter, records: &Records) -> Result {
+        if records.block.details.is_empty() {
             self.send_pairs(reporter, records).await?;
         } else {
             self.send_with_details(reporter, records).await?;
@@ -113,9 +190,9 @@ impl Sender {
     }
 
     async fn send_with_details(&mut self, reporter: &mut dyn Reporter, records: &Records) -> Result {
-        let pairs = records.pairs().into_iter();
+        let pairs = records.block.pairs().into_iter();
 
-        for (((key, value), details), line) in pairs.zip(&records.details).zip(&records.lines) {
+        for (((key, value), details), line) in pairs.zip(&records.block.details).zip(&records.lines) {
             if self.is_over() {
                 break;
             }
@@ -135,7 +212,7 @@ impl Sender {
     }
 
     async fn send_pairs(&mut self, reporter: &mut dyn Reporter, records: &Records) -> Result {
-        let pairs = records.pairs();
+        let pairs = records.block.pairs();
         let partition = self.settings.partition;
         let mut done = 0;
         while let Some(&(key, value)) = pairs.get(done).filter(|_| !self.is_over()) {
@@ -237,7 +314,7 @@ impl Sender {
     }
 
     /// Does what the first record would do, which may create the topic. That record reports a failure.
-    pub async fn prepare_topic(&mut self) {
+    pub(super) async fn prepare_topic(&mut self) {
         if !self.topic_is_known && !self.lacks_transaction() {
             self.topic_is_known = self.find_topic().await.is_ok();
         }

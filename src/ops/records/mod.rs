@@ -39,6 +39,7 @@
 
 pub mod committed;
 pub mod decode;
+pub mod ends;
 mod filter;
 pub mod json;
 pub mod key;

@@ -3,20 +3,24 @@
 //! CreateTopics takes configs from anybody who may create the topic. A later change would need AlterConfigs, and cannot
 //! help an import that has failed before it.
 
+use kt_client::ApiError;
 use kt_client::admin::{
-    Admin, ConfigEntry, ConfigResource, DescribeClusterOptions, DescribeConfigsOptions, NewTopic, ResourceType,
+    AclOperation, Admin, ConfigEntry, ConfigResource, DescribeClusterOptions, DescribeConfigsOptions, NewTopic,
+    ResourceType,
 };
 use kt_java::lang::now_ms;
 
 use super::retention::RETENTION_MS;
-use super::{DESCRIBE_CONFIGS, Finding, Limits, Outline, Target};
+use super::topic::{TargetTopic, may};
+use super::{Limits, Note, Outline};
+use crate::plan;
 
 /// A higher number is more likely a mistake than the partition of a real topic.
 const MAX_PARTITIONS: i32 = 1000;
 
 /// What records need of their topic.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Needs {
+pub(super) struct Needs {
     pub highest_partition: Option<i32>,
     pub oldest_ms: Option<i64>,
 }
@@ -67,9 +71,7 @@ impl Defaults {
         };
         let cluster = admin.describe_cluster(options).await.ok()?;
 
-        // A denied request would show up in the cluster's audit log.
-        let operations = cluster.authorized_operations;
-        if operations != i32::MIN && operations & DESCRIBE_CONFIGS == 0 {
+        if !may(cluster.authorized_operations, AclOperation::DescribeConfigs) {
             return None;
         }
 
@@ -102,16 +104,16 @@ impl Defaults {
     }
 }
 
-impl Target {
+impl TargetTopic {
     /// Creates the missing topic, unless the write itself can do that. The write also reports why it cannot be created.
-    pub async fn create_for(&mut self, needs: Needs) {
-        if needs.has_old_records() || needs.partitions_beyond(1).is_some() {
-            self.create_unless_defaults_suit(needs).await;
+    ///
+    /// # Errors
+    /// The plan was stopped before the cluster could judge it.
+    pub async fn create_for(&mut self, needs: Needs) -> Result<(), ApiError> {
+        if needs.oldest_ms.is_none() && needs.partitions_beyond(1).is_none() {
+            return Ok(());
         }
-    }
-
-    pub(super) async fn create_unless_defaults_suit(&mut self, needs: Needs) {
-        let Some(admin) = self.admin().await else { return };
+        let admin = self.admin_for_plans().await?;
 
         let defaults = Defaults::read(&admin).await.unwrap_or_else(Defaults::of_kafka);
         let partitions = needs.partitions_beyond(defaults.partitions);
@@ -119,7 +121,7 @@ impl Target {
             .oldest_ms
             .is_some_and(|ms| defaults.limits.has_expired(ms, now_ms()));
         if !defaults.creates_topics || (partitions.is_none() && !would_expire) {
-            return;
+            return Ok(());
         }
 
         let mut configs = Vec::new();
@@ -128,20 +130,21 @@ impl Target {
         }
 
         let topic = self.topic.clone();
-        let topics = [NewTopic {
+        let new_topic = NewTopic {
             name: topic.clone(),
             partitions,
             configs,
             ..NewTopic::default()
-        }];
-        let validate_only = false;
-        if !matches!(&admin.create_topics(&topics, validate_only).await[..], [(_, Ok(_))]) {
-            return;
+        };
+        match plan::apply(&admin, new_topic).await {
+            Ok(_) => {}
+            Err(e) if e.is_refusal() => return Ok(()),
+            Err(e) => return Err(e),
         }
 
         if let Some(partitions) = partitions {
             self.is_created = true;
-            self.report(Finding::CreatedWithPartitions {
+            self.report(Note::CreatedWithPartitions {
                 topic: topic.clone(),
                 partitions,
             });
@@ -150,10 +153,11 @@ impl Target {
 
         if would_expire {
             self.keeps_old_records = true;
-            self.report(Finding::KeepsRecords {
+            self.report(Note::KeepsRecords {
                 topic,
                 config: RETENTION_MS,
             });
         }
+        Ok(())
     }
 }

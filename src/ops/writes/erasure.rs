@@ -5,17 +5,18 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
-use std::ops::ControlFlow;
 
 use kt_client::{ApiError, wording};
 use kt_formats::boxed;
 use kt_formats::record::Record;
 
-use super::{Limits, Target};
+use super::sample::visit_all;
+use super::topic::TargetTopic;
+use super::{Limits, WriteGate};
 use crate::harm::{Consent, Harm, HarmId, Refused};
 use crate::operations::Command;
 use crate::records::decode::plausible_schema_id;
-use crate::records::{Cause, Event, Gap, Range, Reader};
+use crate::records::{Range, Reader};
 use crate::time::short_duration;
 
 /// A zero byte and a schema id.
@@ -23,7 +24,7 @@ const SCHEMA_PREFIX_BYTES: usize = 5;
 
 /// Where a topic has a key.
 #[derive(Debug, Default)]
-pub struct KeySearch {
+struct KeySearch {
     /// The partitions with a record of the key, each with whether the last one has a value.
     partitions: BTreeMap<i32, bool>,
     /// The other encodings of the key, each with a partition in which it has a value.
@@ -137,9 +138,33 @@ pub struct Erasure {
     limits: Limits,
 }
 
-impl Target {
+impl WriteGate {
+    /// Chooses the partitions for the tombstones of a key. `only` is the one that the user has named, and `progress`
+    /// learns how many of all offsets have been searched.
+    #[boxed]
+    pub async fn plan_erasure(
+        &mut self,
+        key: &[u8],
+        only: Option<i32>,
+        progress: Box<dyn Fn(u64, u64) + Send + Sync>,
+    ) -> Result<Erasure, Refused> {
+        if let Some(harm) = self.topic.check_compaction().await {
+            self.consent.permit(harm)?;
+        }
+
+        let search = self.topic.search_key(key, &*progress).await;
+        // A bar of progress must be gone before a question.
+        drop(progress);
+
+        // The search knows better where the key is than the sample of the topic's keys does.
+        self.accepted.insert(HarmId::SPLIT_KEYS);
+        self.topic.plan_erasure(search, only, &self.consent).await
+    }
+}
+
+impl TargetTopic {
     /// Objects to erasing a key from a topic that would keep its values. The search need not be made then.
-    pub async fn check_compaction(&mut self) -> Option<Harm> {
+    async fn check_compaction(&mut self) -> Option<Harm> {
         let limits = self.facts().await.map_or_else(Limits::assumed, |facts| facts.limits);
         let topic = &self.topic;
 
@@ -166,12 +191,7 @@ impl Target {
     ///
     /// # Errors
     /// A part of the topic cannot be read.
-    #[boxed]
-    pub async fn search_key(
-        &mut self,
-        key: &[u8],
-        progress: &(dyn Fn(u64, u64) + Sync),
-    ) -> Result<KeySearch, ApiError> {
+    async fn search_key(&mut self, key: &[u8], progress: &(dyn Fn(u64, u64) + Sync)) -> Result<KeySearch, ApiError> {
         let mut partitions = self.partitions().await?;
         let (spans, gaps) = Range::ALL.spans(&mut partitions).await?;
         if let Some(gap) = gaps.first() {
@@ -182,37 +202,18 @@ impl Target {
             .iter()
             .map(|span| span.end.unwrap_or(span.start).abs_diff(span.start));
         let total = lengths.sum();
-        let mut done = 0;
 
         let sought = Sought::new(key);
         let mut found = KeySearch::default();
         let has_end = true;
-        let mut reader = Reader::of_spans(partitions, spans, has_end)?;
+        let reader = Reader::of_spans(partitions, spans, has_end)?;
 
-        loop {
-            match reader.next().await? {
-                Event::Records(chunk) => {
-                    let partition = chunk.partition().partition;
-
-                    chunk.visit_raw(&mut |record| {
-                        found.add(&sought, partition, record);
-                        done += 1;
-                        ControlFlow::Continue(())
-                    })?;
-                    progress(done, total);
-                }
-                // What retention has deleted meanwhile needs no tombstone.
-                Event::Missing(Gap::Offsets {
-                    cause: Cause::Deleted, ..
-                }) => {}
-                Event::Missing(gap) => return Err(ApiError::kafka(gap.to_string())),
-                Event::End => return Ok(found),
-            }
-        }
+        let add = |partition, record: &Record<'_>| found.add(&sought, partition, record);
+        visit_all(reader, add, |done| progress(done, total)).await?;
+        Ok(found)
     }
 
-    /// Chooses the partitions for the tombstones of a key. `only` is the one that the user has named.
-    pub async fn plan_erasure(
+    async fn plan_erasure(
         &mut self,
         search: Result<KeySearch, ApiError>,
         only: Option<i32>,
@@ -298,11 +299,13 @@ impl Erasure {
             .collect()
     }
 
-    /// Set if no record has the key. Nothing is to be written then.
+    /// Set if no record has the key in any encoding. Nothing is to be written then.
     pub fn miss(&self) -> Option<Miss> {
         let found = self.found.as_ref()?;
 
-        found.partitions.is_empty().then(|| Miss {
+        let is_absent = found.partitions.is_empty() && found.twins.is_empty();
+
+        is_absent.then(|| Miss {
             topic: self.topic.clone(),
             respelled: found.respelled.clone(),
         })
@@ -313,7 +316,7 @@ impl Erasure {
         let written = Vec::from_iter(self.partitions.iter().flatten());
         let mut notes = Vec::new();
 
-        if let Some(found) = &self.found {
+        if let Some(found) = self.found.as_ref().filter(|_| !written.is_empty()) {
             notes.push(format!("wrote a tombstone to {}", wording::list("partition", &written)));
 
             let left = self.left_partitions(found);

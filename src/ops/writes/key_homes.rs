@@ -4,9 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kt_client::producer::KeyPlacement;
 
-use super::key_layout::is_convincing;
+use super::Outline;
+use super::key_layout::{KeyLayout, Partitioner, is_convincing};
 use super::sample::Sampled;
-use super::{KeyLayout, Lookup, Outline, Partitioner, Target};
+use super::topic::{Lookup, TargetTopic};
 use crate::harm::{Harm, HarmId};
 use crate::records::OwnedRecord;
 use crate::words::count;
@@ -23,11 +24,10 @@ pub(super) struct KeyHomes {
     fitting: Option<Partitioner>,
 }
 
-impl Target {
-    /// Checks that no record parts a key of a compacted topic from its old values. Every writer of keys calls this. The
-    /// topic must exist, and is read only once, and only if it is compacted.
-    pub async fn check_keys<'a>(&mut self, records: impl IntoIterator<Item = Outline<'a>>) -> Option<Harm> {
-        let keyed: Vec<_> = records.into_iter().filter(|record| record.key.is_some()).collect();
+impl TargetTopic {
+    /// Checks that none of these records with keys parts a key of a compacted topic from its old values. The topic must
+    /// exist, and is read only once, and only if it is compacted.
+    pub async fn check_keys(&mut self, keyed: Vec<Outline<'_>>) -> Option<Harm> {
         if keyed.is_empty() {
             return None;
         }
@@ -47,12 +47,16 @@ impl Target {
         let writer = self.key_placement();
         let homes = self.key_homes.as_ref();
         let missed_keys = homes.map_or(0, |homes| homes.missed_keys(writer));
+        let before_growth = homes.and_then(|homes| homes.partitions_before_growth(writer));
 
         keyed.into_iter().find_map(|record| match record.partition {
             Some(partition) => homes?.check_named(&self.topic, record, partition),
             None if ignores_keys => Some(self.scattered_keys()),
-            None if missed_keys > 0 => homes?.check_hashed(&self.topic, record.key?, writer, missed_keys),
-            None => None,
+            None if missed_keys == 0 => None,
+            None => match before_growth {
+                Some(before) => homes?.check_after_growth(&self.topic, record.key?, writer, before),
+                None => homes?.check_hashed(&self.topic, record.key?, writer, missed_keys),
+            },
         })
     }
 
@@ -168,10 +172,6 @@ impl KeyHomes {
 
     /// Checks a key that the `writer` places, which misses so many of the sampled keys.
     fn check_hashed(&self, topic: &str, key: &[u8], writer: KeyPlacement, missed_keys: usize) -> Option<Harm> {
-        if let Some(before) = self.partitions_before_growth(writer) {
-            return self.check_after_growth(topic, key, writer, before);
-        }
-
         // The sample also speaks for other keys if it shows the partitioner of the topic's producers, or if it is a part
         // of a larger topic and has more than a few stray keys.
         let is_split = match (self.homes.get(key), self.layout()) {

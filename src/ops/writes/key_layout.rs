@@ -11,7 +11,7 @@ const CONVINCING_ODDS: usize = 256;
 
 /// The default partitioner of a family of clients.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Partitioner {
+pub(super) struct Partitioner {
     name: &'static str,
     placement: KeyPlacement,
 }
@@ -50,7 +50,7 @@ impl Partitioner {
 
 /// How the producers of a topic have spread its keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum KeyLayout {
+pub(super) enum KeyLayout {
     /// This partitioner explains all sampled keys, and they are too many for that to be chance.
     Hashed {
         partitioner: Partitioner,

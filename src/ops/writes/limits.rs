@@ -1,6 +1,6 @@
 //! What a topic's configs do to the records that are written to it.
 
-use kt_client::admin::ConfigEntry;
+use kt_client::admin::{Admin, ConfigEntry};
 use kt_formats::record::Compression;
 
 const DEFAULT_RETENTION_MS: i64 = 7 * 24 * 3_600_000;
@@ -65,6 +65,13 @@ impl Limits {
             is_assumed: true,
             ..Self::default()
         }
+    }
+
+    /// Reads the limits of a topic. `None` if it cannot be described.
+    pub async fn of_topic(admin: &Admin, topic: &str) -> Option<Self> {
+        let facts = super::topic::look_up(admin.clone(), topic.to_owned(), None).await?;
+
+        Some(facts.limits)
     }
 
     pub fn of_entries(entries: &[ConfigEntry]) -> Self {

@@ -5,7 +5,7 @@ use crate::words::count;
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
-pub enum Finding {
+pub enum Note {
     #[error(
         "topic {topic} did not exist, and was created with the broker's defaults; \
          '-X allow.auto.create.topics=false' prevents that"
@@ -62,7 +62,7 @@ fn advice_for_missing_partition(may_move_keys: bool) -> &'static str {
     }
 }
 
-impl Finding {
+impl Note {
     /// The line for a terminal.
     pub fn line(&self) -> String {
         format!("note: {self}")

@@ -1,8 +1,8 @@
 //! Whether records that name their partitions fit the partitions of a topic.
 
 use super::key_homes::KeyHomes;
-use super::key_layout::KeySample;
-use super::{Facts, KeyLayout, Partitioner, Target};
+use super::key_layout::{KeyLayout, KeySample, Partitioner};
+use super::topic::{Facts, TargetTopic};
 use crate::harm::{Harm, HarmId};
 use crate::records::OwnedRecord;
 
@@ -15,7 +15,7 @@ const MAX_SOURCE_PARTITIONS: usize = 4096;
 
 /// What the target holds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Content {
+pub(super) enum Content {
     Empty,
     /// A default partitioner fits its last keys. It is named if the topic is compacted, and has enough keys to be sure.
     PlacedByKeys(Option<Partitioner>),
@@ -26,7 +26,7 @@ pub enum Content {
 }
 
 #[derive(Clone, Debug, Default)]
-pub struct Placement {
+pub(super) struct Placement {
     /// Whether the partitions are those of another topic. Otherwise the user may have chosen them for this one.
     pub is_export: bool,
     /// The topic that the export names.
@@ -40,7 +40,7 @@ pub struct Placement {
 
 /// Places keys in a topic as their own producers would.
 #[derive(Clone, Copy, Debug)]
-pub struct KeyPartitioner {
+pub(super) struct KeyPartitioner {
     partitioner: Partitioner,
     partitions: usize,
 }
@@ -58,7 +58,7 @@ impl KeyPartitioner {
 }
 
 #[derive(Debug)]
-pub enum Fit {
+pub(super) enum Fit {
     /// The records keep their partitions.
     Fits,
     /// The topic lacks this partition.
@@ -230,7 +230,7 @@ impl Placement {
     }
 }
 
-impl Target {
+impl TargetTopic {
     pub async fn content(&mut self, facts: Facts) -> Content {
         let placement = match self.last_records().await {
             None => return Content::Other,

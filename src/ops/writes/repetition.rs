@@ -1,23 +1,22 @@
 //! Whether sending a record once more would put its key's old value over a newer one.
 
-use std::ops::ControlFlow;
-
 use kt_client::ApiError;
+use kt_formats::record::Record;
 
-use super::Target;
+use super::sample::visit_all;
+use super::topic::TargetTopic;
+use super::{Block, Limits};
 use crate::harm::{Harm, HarmId};
-use crate::records::{Cause, Event, Gap, Range, Reader};
+use crate::records::{Range, Reader};
 
-impl Target {
-    /// Checks a record of the topic that is to be written to its partition again.
-    pub async fn check_repetition(
-        &mut self,
-        partition: i32,
-        offset: i64,
-        key: &[u8],
-        value: Option<&[u8]>,
-    ) -> Option<Harm> {
-        let limits = self.facts().await?.limits;
+impl TargetTopic {
+    /// Checks a block whose only record the topic has at `offset`, and that is to be written to its partition again.
+    pub async fn check_repetition(&mut self, block: &Block, offset: i64) -> Option<Harm> {
+        let partition = block.fixed_partition?;
+        let (key, value) = block.pairs().pop()?;
+        let key = key?;
+
+        let limits = self.facts().await.map_or_else(Limits::assumed, |facts| facts.limits);
         if !limits.is_compacted && !limits.is_assumed {
             return None;
         }
@@ -55,25 +54,16 @@ impl Target {
             offset: Some(offset + 1),
             ..Range::ALL
         };
-        let mut reader = Reader::range(partitions, range).await?;
-        let mut last = None;
+        let reader = Reader::range(partitions, range).await?;
 
-        loop {
-            match reader.next().await? {
-                Event::Records(chunk) => {
-                    chunk.visit_raw(&mut |record| {
-                        if record.key == Some(key) {
-                            last = Some((record.offset, record.value.map(<[u8]>::to_vec)));
-                        }
-                        ControlFlow::Continue(())
-                    })?;
-                }
-                Event::Missing(Gap::Offsets {
-                    cause: Cause::Deleted, ..
-                }) => {}
-                Event::Missing(gap) => return Err(ApiError::kafka(gap.to_string())),
-                Event::End => return Ok(last),
+        let mut last = None;
+        let keep_last = |_, record: &Record<'_>| {
+            if record.key == Some(key) {
+                last = Some((record.offset, record.value.map(<[u8]>::to_vec)));
             }
-        }
+        };
+        visit_all(reader, keep_last, drop).await?;
+
+        Ok(last)
     }
 }

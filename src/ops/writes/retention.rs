@@ -4,50 +4,26 @@
 //! has expired, or when the later segments alone exceed `retention.bytes`, by their compressed size. So a record that
 //! has not expired keeps those of its segment, and all later ones.
 
-use std::time::Duration;
-
-use kt_client::admin::{AlterConfigOp, ConfigResource, IsolationLevel, OffsetSpec, ResourceType};
+use kt_client::admin::{ConfigResource, IsolationLevel, OffsetSpec, ResourceType};
 use kt_client::producer::KeyPlacement;
 use kt_formats::TopicPartition;
 use kt_formats::record::Compression;
 use kt_java::lang::now_ms;
 
-use super::{Facts, Finding, Limits, Lookup, Target, read_limits};
+use super::topic::{Facts, Lookup, TargetTopic};
+use super::{Limits, Note, Outline};
+use crate::configs::changes::AlterConfigs;
 use crate::harm::{Harm, HarmId};
 use crate::operations::Command;
+use crate::plan;
 use crate::time::short_duration;
 use crate::topics::description::partition_sizes;
 
 /// So much of the records shows how well they compress. It is about one batch.
 const SAMPLE_BYTES: usize = 64 * 1024;
-/// What the smallest record takes in a batch, besides its key, value and headers.
-const RECORD_OVERHEAD_BYTES: u64 = 7;
-
-/// How often, and at which interval, a changed config is read back.
-const READ_BACKS: usize = 100;
-const READ_BACK_INTERVAL: Duration = Duration::from_millis(50);
 
 pub(super) const RETENTION_MS: &str = "retention.ms";
 const RETENTION_BYTES: &str = "retention.bytes";
-
-/// What retention depends on in a record.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct Outline<'a> {
-    pub partition: Option<i32>,
-    pub key: Option<&'a [u8]>,
-    pub value: &'a [u8],
-    pub header_bytes: usize,
-    pub timestamp: Option<i64>,
-}
-
-impl Outline<'_> {
-    /// About what the record takes in a batch.
-    fn bytes(&self) -> u64 {
-        let key = self.key.unwrap_or_default();
-
-        (key.len() + self.value.len() + self.header_bytes) as u64 + RECORD_OVERHEAD_BYTES
-    }
-}
 
 /// What becomes of the expired records of a partition.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -75,7 +51,7 @@ struct Log {
 
 /// A model of the partitions' logs, to which a writer adds its records before it sends them.
 #[derive(Debug)]
-pub struct Retention {
+pub(super) struct Retention {
     limits: Limits,
     compression: Compression,
     key_placement: KeyPlacement,
@@ -187,7 +163,7 @@ impl Log {
     }
 }
 
-impl Target {
+impl TargetTopic {
     /// Returns a model without any records.
     pub fn retention(&self, facts: Facts) -> Retention {
         Retention {
@@ -219,23 +195,13 @@ impl Target {
         harm
     }
 
-    /// Like [`Self::check_age`], for records of which only the oldest timestamp is known.
-    pub async fn check_oldest(&mut self, oldest_ms: i64) -> Option<Harm> {
-        let limits = self.facts().await?.limits;
-        if !limits.has_expired(oldest_ms, now_ms()) {
-            return None;
-        }
-
-        self.expire(limits.retention_ms?, limits.is_assumed).await
-    }
-
     /// Adds the sizes that the partitions have, if they matter for [`Self::check_size`]. Call it only before the first
     /// record is sent, because the sizes would include that.
     pub async fn add_earlier_records(&mut self, retention: &mut Retention) {
         if self.is_created || !retention.exceeds_limit_by(|_| 0) || retention.is_too_large() {
             return;
         }
-        let Some(admin) = self.admin().await else { return };
+        let Ok(admin) = self.admin().await else { return };
 
         let sizes = partition_sizes(&admin).await;
         for (number, log) in (0..).zip(&mut retention.logs) {
@@ -310,7 +276,7 @@ impl Target {
         if lookups.is_empty() {
             return;
         }
-        let Some(admin) = self.admin().await else { return };
+        let Ok(admin) = self.admin().await else { return };
 
         for (partition, found) in admin.list_offsets(&lookups, IsolationLevel::ReadUncommitted).await {
             if found.is_ok_and(|found| found.offset >= 0) {
@@ -319,39 +285,33 @@ impl Target {
         }
     }
 
-    /// Removes a limit from a topic that the writer has created, and returns whether the brokers show that.
+    /// Removes a limit from a topic that the writer has created, and returns whether that holds.
     async fn lift(&mut self, config: &'static str) -> bool {
         if !self.is_created {
             return false;
         }
-        let Some(admin) = self.admin().await else { return false };
+        let Ok(admin) = self.admin_for_plans().await else {
+            return false;
+        };
 
         let resource = ConfigResource::new(ResourceType::Topic, &self.topic);
-        let changes = [(resource, vec![AlterConfigOp::set(config, "-1")])];
-        let validate_only = false;
-        let responses = admin.incremental_alter_configs(&changes, validate_only).await;
-        if responses.iter().any(|(_, response)| response.is_err()) {
+        if plan::apply(&admin, AlterConfigs::new(resource).set(config, "-1"))
+            .await
+            .is_err()
+        {
             return false;
         }
 
-        let is_lifted = |limits: &Limits| match config {
-            RETENTION_MS => limits.retention_ms.is_none(),
-            _ => limits.retention_bytes.is_none(),
-        };
-        for _ in 0..READ_BACKS {
-            if let Some(limits) = read_limits(&admin, &self.topic).await.filter(is_lifted) {
-                if let Lookup::Done(Some(facts)) = &mut self.lookup {
-                    facts.limits = limits;
-                }
-
-                let topic = self.topic.clone();
-                self.report(Finding::KeepsRecords { topic, config });
-                return true;
+        if let Lookup::Done(Some(facts)) = &mut self.lookup {
+            match config {
+                RETENTION_MS => facts.limits.retention_ms = None,
+                _ => facts.limits.retention_bytes = None,
             }
-
-            tokio::time::sleep(READ_BACK_INTERVAL).await;
         }
-        false
+
+        let topic = self.topic.clone();
+        self.report(Note::KeepsRecords { topic, config });
+        true
     }
 }
 

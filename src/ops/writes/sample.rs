@@ -1,20 +1,19 @@
 //! Reads a few records of a topic, which show how its producers write.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::ops::{ControlFlow, Range};
+use std::collections::BTreeSet;
+use std::ops::ControlFlow;
 use std::time::Duration;
 
 use kt_client::ApiError;
-use kt_client::consumer::{Assignment, Consumer, Event, Settings, Start};
-use kt_formats::TopicPartition;
+use kt_client::admin::Admin;
 use kt_formats::check::Truth;
 use kt_formats::record::Record;
 use kt_formats::wire::ErrorCode;
 
 use super::key_homes::KeyHomes;
-use super::{Facts, Target};
+use super::topic::{Facts, TargetTopic};
 use crate::records::last::{self, Wanted};
-use crate::records::{self, LeaderTimeouts, OwnedRecord, Partitions, Selection, Times};
+use crate::records::{self, Cause, Event, Gap, LeaderTimeouts, OwnedRecord, Partitions, Reader, Selection, Times};
 use crate::time::short_duration;
 
 const SAMPLED_RECORDS: usize = 10;
@@ -24,13 +23,6 @@ const SAMPLED_KEYS: usize = 64;
 const KEYS_TIMEOUT: Duration = Duration::from_secs(30);
 
 const MAX_PARTITIONS: usize = 16;
-/// At each end of a partition. The markers of transactions take offsets too.
-const OFFSETS_AT_END: i64 = 8;
-/// A broker sends the first batch even if it is larger.
-const FETCH_BYTES: &str = "65536";
-
-/// The offsets that each partition has.
-pub type Extents = BTreeMap<TopicPartition, Range<i64>>;
 
 /// What reading the topic's last records has brought.
 #[derive(Debug)]
@@ -47,78 +39,59 @@ pub(super) enum Sampled {
     Failed(String),
 }
 
-impl Target {
-    /// What the topic's name and last records say about its cleanup policy, for a user who may not read its configs.
-    pub(crate) async fn looks_compacted(&mut self) -> Truth<()> {
-        // Kafka Streams compacts the changelogs of its stores.
-        let is_changelog = self.topic.ends_with("-changelog");
-        let records = self.last_records().await.unwrap_or_default();
+/// What the topic's name and last records say about its cleanup policy, for a user who may not read its configs.
+pub(crate) async fn looks_compacted(admin: &Admin, topic: &str) -> Truth<()> {
+    // Kafka Streams compacts the changelogs of its stores.
+    let is_changelog = topic.ends_with("-changelog");
+    let mut topic = TargetTopic::new(admin, topic);
+    let records = topic.last_records().await.unwrap_or_default();
 
-        let lacks_key = |record: &OwnedRecord| record.with(|record| record.received.key.is_none());
-        let is_tombstone = |record: &OwnedRecord| record.with(|record| record.received.value.is_none());
+    let lacks_key = |record: &OwnedRecord| record.with(|record| record.received.key.is_none());
+    let is_tombstone = |record: &OwnedRecord| record.with(|record| record.received.value.is_none());
 
-        // A compacted topic rejects records without a key.
-        if records.iter().any(lacks_key) {
-            Truth::No
-        } else if is_changelog || records.iter().any(is_tombstone) {
-            Truth::Yes
-        } else {
-            Truth::Unknown(())
-        }
+    // A compacted topic rejects records without a key.
+    if records.iter().any(lacks_key) {
+        Truth::No
+    } else if is_changelog || records.iter().any(is_tombstone) {
+        Truth::Yes
+    } else {
+        Truth::Unknown(())
     }
+}
 
-    /// Reads the oldest and the newest records of the partitions, and returns what `inspect` makes of those that have
-    /// arrived within `limit`. Unlike the last records alone, they also show what other writes have buried.
-    pub async fn sample_ends<T>(
-        &self,
-        extents: &Extents,
-        limit: Duration,
-        inspect: impl Fn(&Record<'_>) -> T,
-    ) -> Vec<T> {
-        let at_start = |offsets: &Range<i64>| offsets.start..offsets.end.min(offsets.start + OFFSETS_AT_END);
-        let at_end = |offsets: &Range<i64>| offsets.start.max(offsets.end - OFFSETS_AT_END)..offsets.end;
-        let mut oldest = Vec::new();
-        let mut newest = Vec::new();
+/// Visits each record of a range with its partition.
+///
+/// # Errors
+/// A part of the range cannot be read. What retention has deleted meanwhile does not count.
+pub(super) async fn visit_all(
+    mut reader: Reader,
+    mut visit: impl FnMut(i32, &Record<'_>),
+    progress: impl Fn(u64),
+) -> Result<(), ApiError> {
+    let mut visited = 0;
 
-        let both = async {
-            tokio::join!(
-                self.fetch(assignments(extents, at_start), limit, |record| oldest
-                    .push(inspect(record))),
-                self.fetch(assignments(extents, at_end), limit, |record| newest
-                    .push(inspect(record)))
-            )
-        };
-        let _ = tokio::time::timeout(limit, both).await;
+    loop {
+        match reader.next().await? {
+            Event::Records(chunk) => {
+                let partition = chunk.partition().partition;
 
-        oldest.append(&mut newest);
-        oldest
-    }
-
-    async fn fetch(&self, assignments: Vec<Assignment>, limit: Duration, mut visit: impl FnMut(&Record<'_>)) {
-        let mut props = self.props.clone();
-        props.set("isolation.level", "read_uncommitted");
-        props.set("auto.offset.reset", "earliest");
-        props.set("fetch.min.bytes", "1");
-        props.set("max.partition.fetch.bytes", FETCH_BYTES);
-
-        let Ok(mut consumer) = Consumer::of_range(Settings::new(&props), assignments, &[], limit) else {
-            return;
-        };
-        while let Ok(event) = consumer.next().await {
-            match event {
-                // The records before a corrupt batch have been visited.
-                Event::Records(chunk) => {
-                    let _ = chunk.visit_raw(&mut |record| {
-                        visit(record);
-                        ControlFlow::Continue(())
-                    });
-                }
-                Event::Gap(_) | Event::Assigned(_) | Event::NewPartition(_) | Event::NewTopic(_) => {}
-                Event::End | Event::Recreated(_) | Event::Deleted(_) => return,
+                chunk.visit_raw(&mut |record| {
+                    visit(partition, record);
+                    visited += 1;
+                    ControlFlow::Continue(())
+                })?;
+                progress(visited);
             }
+            Event::Missing(Gap::Offsets {
+                cause: Cause::Deleted, ..
+            }) => {}
+            Event::Missing(gap) => return Err(ApiError::kafka(gap.to_string())),
+            Event::End => return Ok(()),
         }
     }
+}
 
+impl TargetTopic {
     /// The oldest comes first. `None` if they cannot be read.
     pub(super) async fn last_records(&mut self) -> Option<&[OwnedRecord]> {
         match self.sample().await {
@@ -207,16 +180,4 @@ impl Target {
             None => Partitions::of_topics(&props, std::slice::from_ref(&self.topic), LeaderTimeouts::default()).await,
         }
     }
-}
-
-fn assignments(extents: &Extents, part: impl Fn(&Range<i64>) -> Range<i64>) -> Vec<Assignment> {
-    let assignments = extents.iter().take(MAX_PARTITIONS).map(|(partition, offsets)| {
-        let offsets = part(offsets);
-
-        let mut assignment = Assignment::new(partition.clone(), Start::Offset(offsets.start));
-        assignment.end = Some(offsets.end);
-        assignment
-    });
-
-    assignments.collect()
 }

@@ -1,17 +1,20 @@
 //! Whether a topic's records carry schema ids, for a writer that has no registry to ask.
 
-use super::Target;
+use super::WriteGate;
+use super::topic::TargetTopic;
 use crate::harm::{Harm, HarmId};
 use crate::records::Record;
 use crate::records::decode::plausible_schema_id;
 use crate::records::path::Part;
 
-impl Target {
+impl WriteGate {
     /// Names the parts for which the user has chosen no format, and knows no registry.
     pub fn expect_no_registry(&mut self, parts: &[Part]) {
-        self.unregistered_parts = parts.to_vec();
+        self.topic.unregistered_parts = parts.to_vec();
     }
+}
 
+impl TargetTopic {
     /// Like [`Self::check_text`], without a registry. The topic must exist.
     ///
     /// Reading it costs round trips, which other text than JSON does not justify. Such text is only judged if another

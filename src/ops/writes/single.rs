@@ -2,30 +2,82 @@
 
 use kt_client::ApiError;
 use kt_client::admin::Admin;
-use kt_client::producer::{KeyPlacement, OnRefusal, Options, Outgoing, Producer};
+use kt_client::producer::{KeyPlacement, OnRefusal, Options, Outgoing};
 use kt_formats::TopicPartition;
 use kt_formats::boxed;
 
 use kt_formats::wire::ErrorCode;
 
+use super::{Admission, Block, Details, Error, Note, WriteGate};
 use crate::plan::Resource;
 use crate::plan::actions::Action;
 
 /// A record to produce. Its timestamp is the time at which it is sent.
-#[derive(Clone, Debug)]
-pub struct SendRecord {
-    pub partition: TopicPartition,
+#[derive(Clone, Debug, Default)]
+pub struct NewRecord {
+    /// By default, the client's `partitioner` hashes the key.
+    pub partition: Option<i32>,
     pub key: Option<Vec<u8>>,
     pub value: Option<Vec<u8>>,
     pub headers: Vec<(String, Option<Vec<u8>>)>,
+    /// The offset at which the partition has this record already.
+    pub repeated_offset: Option<i64>,
+}
+
+/// A record that has passed the gate.
+#[derive(Clone, Debug)]
+pub struct SendRecord {
+    pub partition: TopicPartition,
+    record: NewRecord,
+    admission: Admission,
+}
+
+impl WriteGate {
+    /// Admits one record for a preview. The notes then say if the brokers would reject it.
+    ///
+    /// # Errors
+    /// The record would do harm, or the topic or the partition does not exist.
+    #[boxed]
+    pub async fn admit_record(&mut self, record: NewRecord) -> Result<SendRecord, Error> {
+        let admin = self.topic.admin().await?;
+        let partition = choose_partition(&admin, &self.topic.topic, record.partition, record.key.as_deref()).await?;
+
+        let mut block = Block::default();
+        let details = Details {
+            partition: record.partition,
+            ..Details::default()
+        };
+        block.push(record.key.as_deref(), record.value.as_deref(), details);
+        block.fixed_partition = record.partition;
+        block.repeated_offset = record.repeated_offset;
+
+        let admission = self.admit(&mut block).await?;
+        self.foresee_rejection(&block).await;
+
+        Ok(SendRecord {
+            partition,
+            record,
+            admission,
+        })
+    }
+
+    async fn foresee_rejection(&mut self, block: &Block) {
+        let Some(facts) = self.topic.facts().await else { return };
+        let topic = self.topic.topic.clone();
+
+        if facts.limits.is_compacted && !block.has_keys() {
+            self.topic.report(Note::WithoutKey { topic: topic.clone() });
+        }
+        if let Some(limit) = facts.limits.max_message_bytes
+            && block.bytes.len() > limit
+        {
+            self.topic.report(Note::TooLarge { topic, limit });
+        }
+    }
 }
 
 /// Returns the `requested` partition. Without one, hashes the key with the client's `partitioner`, or picks a random partition.
-///
-/// # Errors
-/// The topic or the partition does not exist.
-#[boxed]
-pub async fn choose_partition(
+async fn choose_partition(
     admin: &Admin,
     topic: &str,
     requested: Option<i32>,
@@ -55,6 +107,7 @@ impl Action for SendRecord {
 
     async fn act(&self, admin: &Admin) -> Result<i64, ApiError> {
         let headers: Vec<_> = self
+            .record
             .headers
             .iter()
             .map(|(name, value)| (name.as_str(), value.as_deref()))
@@ -62,10 +115,10 @@ impl Action for SendRecord {
         let record = Outgoing {
             partition: Some(self.partition.partition),
             headers: &headers,
-            ..Outgoing::new(self.key.as_deref(), self.value.as_deref())
+            ..Outgoing::new(self.record.key.as_deref(), self.record.value.as_deref())
         };
 
-        let mut producer = Producer::start(admin.clone(), Options::default()).await?;
+        let mut producer = self.admission.start_producer(admin, Options::default()).await?;
         let destination = producer.destination(&self.partition.topic, record.partition).await?;
         let mut outbox = producer.outbox();
         outbox.add(&destination, &record)?;

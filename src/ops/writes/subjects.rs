@@ -7,7 +7,8 @@ use kt_schemas::client::{Client, ClientError, Rule};
 use kt_schemas::framing::SchemaId;
 use tokio::sync::oneshot;
 
-use super::Target;
+use super::WriteGate;
+use super::topic::TargetTopic;
 use crate::harm::{Harm, HarmId};
 use crate::operations::Command;
 use crate::records::decode::plausible_schema_id;
@@ -28,21 +29,21 @@ pub(super) struct SubjectLookup {
     rules: oneshot::Receiver<Result<Vec<Rule>, ClientError>>,
 }
 
-impl Target {
-    /// Begins to look for the topic's subjects, while the writer connects. `is_named` says that the command line names
-    /// the registry.
+impl WriteGate {
+    /// Begins to look for the subjects of the parts for which the user has chosen no format, while the writer connects.
+    /// `is_named` says that the command line names the registry.
     pub fn ask_registry(&mut self, registry: Client, parts: &[Part], is_named: bool) {
         let registry = Arc::new(registry);
 
         for &part in parts {
-            let subject = format!("{}-{}", self.topic, part.name());
+            let subject = format!("{}-{}", self.topic.topic, part.name());
             let named_url = is_named.then(|| registry.url().to_owned());
             let client = registry.clone();
             let (response, rules) = oneshot::channel();
 
             // The runtime would wait for one of its own threads at the exit, also for a registry that hangs.
             std::thread::spawn(move || drop(response.send(client.rules_of(&subject))));
-            self.subjects.push(SubjectLookup {
+            self.topic.subjects.push(SubjectLookup {
                 part,
                 registry: registry.clone(),
                 named_url,
@@ -50,8 +51,10 @@ impl Target {
             });
         }
     }
+}
 
-    /// The first subject that [`Self::ask_registry`] has found.
+impl TargetTopic {
+    /// The first subject that [`WriteGate::ask_registry`] has found.
     pub async fn find_subject(&mut self) -> Option<String> {
         let deadline = tokio::time::Instant::now() + KNOWN_REGISTRY_WAIT;
 

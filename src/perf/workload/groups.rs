@@ -157,7 +157,7 @@ fn properties(test: &WorkloadTest, group: &str) -> Properties {
     let mut props = test.props.consumer.clone();
     props.set("group.id", group);
     props.set("auto.offset.reset", "earliest");
-    props.set_default("client.id", library::CONSUMER_ID);
+    props.set_default("client.id", kt_java::perf_clients::CONSUMER);
 
     // Another producer's open transaction must not hold the groups back.
     if test.workload.layout.existing_topic.is_some() {

@@ -138,6 +138,10 @@ impl Resources {
 
     /// Writes one record without a stamp to each partition. That waits for the leaders, and a group that has read all of
     /// them is ready.
+    #[expect(
+        clippy::disallowed_methods,
+        reason = "perf-test has passed the gate before it starts a test"
+    )]
     pub async fn write_first_records(&self, props: &Properties) -> Result<(), ApiError> {
         let mut props = props.clone();
         props.set("enable.idempotence", "false");

@@ -227,6 +227,7 @@ async fn create(admin: &Admin, topic: &str) -> Result<(), ApiError> {
     Ok(())
 }
 
+#[expect(clippy::disallowed_methods, reason = "it writes its own probe")]
 async fn send_and_read(connect: &ConnectConfig, servers: &str, topic: &str) -> Result<(), ApiError> {
     let mut props = connect.props.clone();
     props.set("bootstrap.servers", servers);

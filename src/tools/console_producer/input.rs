@@ -9,8 +9,7 @@ use kt_client::props::Properties;
 use kt_formats::text::stdin;
 use kt_frame::CliResult;
 use kt_frame::process::system;
-use kt_lines::guard::Rereadable;
-use kt_lines::producer::{Input, Origin, Splitting};
+use kt_lines::producer::{Input, Origin, Rereadable, Splitting};
 
 use super::{Behavior, Feed};
 

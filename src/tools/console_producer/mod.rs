@@ -30,10 +30,9 @@ use kt_frame::process::shutdown::ShutdownSignal;
 use kt_frame::records::{formats, reading};
 use kt_frame::{CliError, CliResult, Ui};
 use kt_lines::format::{self, Format, Formats, Setup, Writer};
-use kt_lines::guard::Guard;
 use kt_lines::producer::{Csv, Fixed, Interrupt, LineReader, Parser, Sender, Settings, Splitting};
-use kt_ops::harm::{Harm, HarmId};
-use kt_ops::writes::Target as TopicCheck;
+use kt_ops::harm::Harm;
+use kt_ops::writes::{self, WriteGate};
 use tokio::sync::Notify;
 
 use self::receipts::Receipts;
@@ -165,6 +164,13 @@ impl Syntax {
         })
     }
 
+    fn may_have_keys(&self) -> bool {
+        let flag = self.reader_props.get("parse.key");
+        let parses_keys = flag.is_some_and(|flag| flag.eq_ignore_ascii_case("true"));
+
+        parses_keys || self.is_json || self.fixed.key.is_some() || self.fixed.key_field.is_some()
+    }
+
     /// Prepares for the lines that the rows of CSV become. People write their values as Avro's readable JSON does.
     pub fn read_rows_of(&mut self, csv: &Csv) -> CliResult {
         csv.configure_reader(&mut self.reader_props);
@@ -194,10 +200,9 @@ pub(crate) async fn run(ui: &mut Ui, target: &Target, request: Produce) -> CliRe
     let is_typed = request.feed.is_typed();
     let props = request.tuning.producer_props(target, &request.delivery, is_typed)?;
 
-    let erases_key = matches!(request.feed, Feed::Tombstones { .. });
-    if erases_key {
+    if matches!(request.feed, Feed::Tombstones { .. }) {
         reading::ensure_exists(&props, &request.topic, request.syntax.fixed.partition).await?;
-    } else if request.behavior.checks_target && !TopicCheck::may_be_created(&props) {
+    } else if request.behavior.checks_target && !writes::may_create_topics(&props) {
         reading::ensure_exists(&props, &request.topic, None).await?;
     }
 
@@ -210,32 +215,31 @@ pub(crate) async fn run(ui: &mut Ui, target: &Target, request: Produce) -> CliRe
         ..formats::setup(&syntax.formats, &props)
     };
 
-    let mut guard = None;
+    let mut gate = None;
     if request.behavior.checks_target {
-        let mut check = TopicCheck::of_client(&props, &request.topic);
-        format::look_for_subjects(setup, &mut check);
+        let saves_failures = matches!(request.delivery, Delivery::SaveFailedLines { .. });
+        let writer = writes::Writer {
+            saves_failures,
+            expects_keys: syntax.may_have_keys(),
+            prefetches_producer_id: request.tuning.profile == Profile::RealNetworks && is_only_idempotent(&props),
+            ..writes::Writer::default()
+        };
+        let gate = gate.insert(WriteGate::of_client(
+            &props,
+            target.gate(),
+            &request.topic,
+            writer,
+            ui.consent(),
+        ));
 
-        let guard = guard.insert(Guard::new(check, ui.consent()));
-        guard.saves_failures = matches!(request.delivery, Delivery::SaveFailedLines { .. });
-        guard.prefetches_producer_id = request.tuning.profile == Profile::RealNetworks && is_only_idempotent(&props);
-        guard.permit(line_syntax::misplaced_properties(target, &syntax))?;
-        guard.permit(syntax.harms.iter().cloned())?;
-
-        // The search for the key's partitions knows better than a sample.
-        if erases_key {
-            guard.skip(HarmId::SPLIT_KEYS);
-        }
+        format::look_for_subjects(setup, gate);
+        gate.permit(line_syntax::misplaced_properties(target, &syntax))?;
+        gate.permit(syntax.harms.iter().cloned())?;
 
         // A schema would be registered under the wrong name. On a terminal, the reader of lines would take the answer.
         let may_register = syntax.formats.has_files() || syntax.confluent.is_some();
-        if (may_register || is_typed) && !guard.saves_failures {
-            let parses_keys = syntax
-                .reader_props
-                .get("parse.key")
-                .is_some_and(|flag| flag.eq_ignore_ascii_case("true"));
-            let sets_keys = syntax.fixed.key.is_some() || syntax.fixed.key_field.is_some();
-            guard.expects_keys = parses_keys || syntax.is_json || sets_keys;
-            guard.check_name().await?;
+        if (may_register || is_typed) && !saves_failures {
+            gate.admit_topic().await?;
         }
     }
 
@@ -269,8 +273,10 @@ pub(crate) async fn run(ui: &mut Ui, target: &Target, request: Produce) -> CliRe
     let mut engine = request.tuning.engine(target, &props, &settings, workload)?;
 
     let mut erasure = None;
-    if let Feed::Tombstones { if_exists } = request.feed {
-        let planned = tombstones::plan(ui, &props, &request.topic, &syntax.fixed, &writer).await?;
+    if let Feed::Tombstones { if_exists } = request.feed
+        && let Some(gate) = &mut gate
+    {
+        let planned = tombstones::plan(ui, gate, &request.topic, &syntax.fixed, &writer).await?;
         if let Some(miss) = planned.miss() {
             return tombstones::report_miss(ui, &miss, if_exists);
         }
@@ -290,8 +296,7 @@ pub(crate) async fn run(ui: &mut Ui, target: &Target, request: Produce) -> CliRe
     let session = Session {
         feed: request.feed,
         rate: request.rate,
-        guard,
-        sender: Sender::new(engine, &props, settings),
+        sender: Sender::new(engine, gate, &props, settings),
         props: &props,
         delivery: request.delivery,
         feedback: Feedback {

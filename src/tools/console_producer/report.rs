@@ -31,6 +31,10 @@ impl Feedback {
 }
 
 impl Reporter for Log<'_> {
+    fn note(&mut self, line: &str) -> io::Result<()> {
+        self.ui.print_err(line).map_err(CliError::into_io)
+    }
+
     fn written(&mut self, receipts: &[Receipt]) -> io::Result<()> {
         self.feedback
             .receipts

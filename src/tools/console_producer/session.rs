@@ -15,7 +15,6 @@ use kt_frame::process::shutdown::{self, ShutdownSignal};
 use kt_frame::ui::count;
 use kt_frame::ui::progress::{self, Progress, Work};
 use kt_frame::{CliError, CliResult, Ui};
-use kt_lines::guard::Guard;
 use kt_lines::producer::{Blocks, Error, FailedLines, Interrupt, Parser, Sender, Splitting};
 
 use super::editor::Dialogue;
@@ -31,8 +30,6 @@ const END_OF_INPUT_WAIT: Duration = Duration::from_millis(200);
 pub(super) struct Session<'a> {
     pub feed: Feed,
     pub rate: Option<f64>,
-    /// `None` for Kafka's script, which does not check its topic.
-    pub guard: Option<Guard>,
     pub sender: Sender,
     pub props: &'a Properties,
     pub delivery: Delivery,
@@ -71,9 +68,7 @@ impl Session<'_> {
             opened.input = typed_lines;
         }
 
-        if let Some(guard) = &mut self.guard {
-            guard.set_file(opened.rereadable);
-        }
+        self.sender.file = opened.rereadable;
         if let Some(rate) = self.rate {
             opened.input = opened.input.at_rate(rate);
         }
@@ -136,22 +131,16 @@ impl Session<'_> {
         }
 
         let has_written = self.sender.producer.acknowledged()() > 0;
-        let was_recreated = has_written && self.guard.is_some() && self.sender.producer.was_topic_recreated().await;
+        let was_recreated =
+            has_written && self.feedback.behavior.checks_target && self.sender.producer.was_topic_recreated().await;
         if was_recreated {
             ui.print_err(
                 "the topic was deleted and created again meanwhile, so it lacks the records from before that",
             )?;
         }
 
-        if let Some(guard) = &mut self.guard
-            && stop.is_none()
-            && !signal.is_requested()
-        {
-            guard.finish().await;
-            guard
-                .take_notes(&self.sender)
-                .iter()
-                .try_for_each(|note| ui.print_err(note))?;
+        if stop.is_none() && !signal.is_requested() {
+            self.sender.finish_checks(&mut self.feedback.to(ui)).await?;
         }
 
         let receipts = self.feedback.receipts.finish(ui);
@@ -290,7 +279,7 @@ impl Session<'_> {
                 }
                 block = blocks.next() => block,
             };
-            let (mut records, bytes_read) = match block {
+            let (records, bytes_read) = match block {
                 None => break,
                 Some(Ok(block)) => block,
                 Some(Err(Error::Io(e))) if e.kind() == ErrorKind::Interrupted => {
@@ -300,44 +289,12 @@ impl Session<'_> {
             };
             progress.set(bytes_read);
 
-            if let Some(guard) = &mut self.guard {
-                let admitted = tokio::select! {
-                    biased;
-                    admitted = guard.admit(&mut self.sender, &mut blocks, &mut records) => admitted,
-                    exit = signal.requested() => return Ok(Some(Stop::Signal(exit))),
-                };
-                guard
-                    .take_notes(&self.sender)
-                    .iter()
-                    .try_for_each(|note| ui.print_err(note))?;
-
-                if let Err(refusal) = admitted {
-                    return Ok(Some(Stop::Refused(refusal.into())));
-                }
-            }
-            for warning in blocks
-                .parser()
-                .writer
-                .take_new_warnings()
-                .iter()
-                .chain(&records.warnings)
-            {
-                ui.print_err(warning)?;
-            }
-
             let mut log = self.feedback.to(ui);
             let sent = tokio::select! {
                 biased;
-                sent = self.sender.send_records(&mut log, &records) => sent,
+                sent = self.sender.send_records(&mut log, &mut blocks, records) => sent,
                 exit = signal.requested() => return Ok(Some(Stop::Signal(exit))),
             };
-            if let Some(guard) = &mut self.guard {
-                guard.check_sent(&self.sender, records);
-                guard
-                    .take_notes(&self.sender)
-                    .iter()
-                    .try_for_each(|note| ui.print_err(note))?;
-            }
 
             match (sent, &mut self.dialogue, &self.delivery) {
                 (Ok(()), ..) => {}
@@ -346,6 +303,7 @@ impl Session<'_> {
                     let why = self.explain(ui, e).plain_text();
                     ui.print_err(&format!("not sent: {why}"))?;
                 }
+                (Err(Error::Refused(e)), ..) => return Ok(Some(Stop::Refused(e.into()))),
                 (Err(e), ..) => return Ok(Some(Stop::Unsent(self.explain(ui, e)))),
             }
 

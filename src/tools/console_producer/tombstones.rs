@@ -1,15 +1,14 @@
 //! `--tombstone`: finds the partitions of a key before the producer starts, and says what the tombstones achieve.
 
-use kt_client::props::Properties;
 use kt_frame::ui::progress::Work;
 use kt_frame::{CliError, CliResult, Ui};
 use kt_lines::format::Writer;
 use kt_lines::producer::{Fixed, Record};
-use kt_ops::writes::{Erasure, Miss, Target};
+use kt_ops::writes::{Erasure, Miss, WriteGate};
 
 pub(super) async fn plan(
     ui: &Ui,
-    props: &Properties,
+    gate: &mut WriteGate,
     topic: &str,
     fixed: &Fixed,
     writer: &Writer,
@@ -24,17 +23,11 @@ pub(super) async fn plan(
         return Err(CliError::usage("--key is empty; is a variable not set?"));
     }
 
-    let mut target = Target::of_client(props, topic);
-    if let Some(harm) = target.check_compaction().await {
-        ui.consent().permit(harm)?;
-    }
-
     let bar = ui.progress(Work::Described(0));
-    let show = |done, total| bar.describe(done, total, format!("searching {topic} for the key"));
-    let search = target.search_key(&key, &show).await;
-    drop(bar);
+    let label = format!("searching {topic} for the key");
+    let show = move |done, total| bar.describe(done, total, label.clone());
 
-    Ok(target.plan_erasure(search, fixed.partition, &ui.consent()).await?)
+    Ok(gate.plan_erasure(&key, fixed.partition, Box::new(show)).await?)
 }
 
 /// Ends a command whose key no record has. A key that was only mistyped must not count as erased.

@@ -382,7 +382,7 @@ fn properties(target: &Target, request: &ConsumerTest, group: &str) -> Propertie
         .properties(target, request.library, "max.partition.fetch.bytes");
     props.set("group.id", group);
     props.set("auto.offset.reset", reset);
-    props.set_default("client.id", kt_perf::library::CONSUMER_ID);
+    props.set_default("client.id", kt_java::perf_clients::CONSUMER);
 
     // The test looks up the ends of the topics for the same isolation level.
     if request.library == Library::Librdkafka {

@@ -35,7 +35,7 @@ use kt_perf::threshold::Scope;
 
 use super::client::CODECS;
 use super::host::Live;
-use super::live_data::{Checks, Load, Values};
+use super::live_data::{Checks, Load};
 use super::verdict::{Judging, VerdictArgs};
 use super::{
     DEFAULT_RECORD_BYTES, Defaults, Tuning, check_record_size, construction_error, prints_kafkas_lines,
@@ -239,7 +239,7 @@ pub(crate) async fn run(ui: &mut Ui, session: &Session, cluster: Choice, request
     if let Some(checks) = Checks::connect(ui, &props).await {
         let payload = Payload::Random(request.test.value);
         let load = Load {
-            values: Values(&payload),
+            values: &payload,
             has_keys: request.test.key > 0,
         };
         checks.before_writing(&request.test.topic, &load).await?;
@@ -258,6 +258,10 @@ fn record_bytes(test: &Test) -> usize {
         .saturating_add(test.key + test.value)
 }
 
+#[expect(
+    clippy::disallowed_methods,
+    reason = "perf-test has passed the gate before it starts a test"
+)]
 async fn measure(ui: &mut Ui, target: &Target, props: &Properties, request: &LatencyTest) -> CliResult<TestResult> {
     let test = &request.test;
     let (consumer_props, producer_props) = client_props(props, &request.acks);

@@ -25,7 +25,7 @@ use kt_perf::threshold::Scope;
 use kt_perf::workload::describe_rates;
 
 use super::host::Live;
-use super::live_data::{Checks, Load, Values};
+use super::live_data::{Checks, Load};
 use super::load::LoadArgs;
 use super::new_topic::MissingTopic;
 use super::sending::SendingArgs;
@@ -301,7 +301,7 @@ impl Workload {
     pub fn into_plan(self, ui: &Ui, session: &Session, cluster: Choice) -> CliResult<Plan> {
         let target = cluster.limiting_all_waits().open(ui, session, Access::Change)?;
         let mut props = producer_properties(ui, &target);
-        props.set_default("client.id", kt_perf::library::PRODUCER_ID);
+        props.set_default("client.id", kt_java::perf_clients::PRODUCER);
 
         // An id, also one among the properties, or a duration is enough to turn transactions on.
         if let Some(id) = self.transactional_id {
@@ -396,7 +396,7 @@ pub(crate) async fn run(ui: &mut Ui, plan: Plan, conduct: Conduct) -> CliResult 
 
 fn load<'a>(plan: &'a Plan, conduct: &Conduct) -> Load<'a> {
     Load {
-        values: Values(&plan.payload),
+        values: &plan.payload,
         has_keys: conduct.options.keys.count().is_some(),
     }
 }

@@ -140,7 +140,7 @@ pub(crate) async fn run(ui: &mut Ui, session: &Session, cluster: Choice, request
     let target = cluster.limiting_all_waits().open(ui, session, Access::Change)?;
     let mut props = request.reading.properties(&target, Library::Native, "fetch.max.bytes");
     props.set("group.id", &request.group);
-    props.set_default("client.id", kt_perf::library::SHARE_CONSUMER_ID);
+    props.set_default("client.id", kt_java::perf_clients::SHARE_CONSUMER);
     target.typed.report_overridden(ui, &props)?;
     mark_member(ui, &mut props);
     check_names(ui, &props, &request.topic)?;

@@ -16,7 +16,7 @@ use kt_perf::workload::files::Driver;
 use kt_perf::workload::{ClientProperties, MAX_DURATION, Pace, Values, Workload, WorkloadTest};
 
 use super::host::Live;
-use super::live_data::{self, Checks, Load};
+use super::live_data::{Checks, Load};
 use super::verdict::{self, Judging};
 use super::{OnSignal, Tuning, producer_properties, test_failed};
 
@@ -107,7 +107,7 @@ pub(crate) async fn run(ui: &mut Ui, session: &Session, cluster: Choice, mut req
 
 fn load(request: &WorkloadRequest) -> Load<'_> {
     Load {
-        values: live_data::Values(&request.values.payload),
+        values: &request.values.payload,
         has_keys: request.workload.keys.count().is_some(),
     }
 }

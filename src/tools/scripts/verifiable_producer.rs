@@ -89,6 +89,7 @@ struct Plan {
     props: Properties,
 }
 
+#[expect(clippy::disallowed_methods, reason = "it writes what Kafka's tool does")]
 async fn run(ui: &mut Ui, session: &Session, line: Line) -> CliResult {
     let ns = SPEC.read(ui, line.tool, &line.words)?;
     let plan = plan(ui, session, &ns)?;

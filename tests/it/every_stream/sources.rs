@@ -7,13 +7,14 @@ use super::table::ROWS;
 use crate::support::root;
 
 /// How code begins to follow a topic, or to write to one.
-const STARTS: [&str; 6] = [
+const STARTS: [&str; 7] = [
     "Consumer::assigned(",
     "Consumer::in_group(",
     "Consumer::with_admin(",
     "WorkGroup::join(",
     "partitions.follow(",
     "Producer::start(",
+    ".start_producer(",
 ];
 
 /// What the releases have offered besides. These know no events, and retry nothing.
@@ -27,7 +28,7 @@ const DETOURS: [&str; 6] = [
 ];
 
 /// Those that no numbered records can pass through, and why.
-const WITHOUT_A_ROW: [(&str, &str); 14] = [
+const WITHOUT_A_ROW: [(&str, &str); 15] = [
     (
         "extras/chaos/client.rs",
         "it writes only to clusters of its own; see cli::chaos",
@@ -60,6 +61,7 @@ const WITHOUT_A_ROW: [(&str, &str); 14] = [
         "ops/lag/commits.rs",
         "it reads __consumer_offsets, which only brokers write",
     ),
+    ("ops/writes/gate.rs", "it hands its producer to a writer"),
     ("ops/records/reader.rs", "it is a release's wrapper of the consumer"),
     (
         "schemas/registry/topic/claim.rs",

@@ -200,7 +200,7 @@ pub const ROWS: &[Row] = &[
     },
     Row {
         name: "form",
-        files: &["ops/plan/send.rs"],
+        files: &["ops/writes/single.rs"],
         command: CONSOLE,
         input: Input::Console,
         is_extra: true,

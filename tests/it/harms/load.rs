@@ -28,6 +28,19 @@ pub const ROWS: &[Row] = &[
         state: ENDS,
         healthy: "kt perf-test producer load -n 5 2>&1",
     },
+    // Generated keys would replace live ones. The healthy run is repeated beside the consumer that it tests.
+    Row {
+        id: "test-on-live-data",
+        broker: "",
+        setup: r#"kt topics create orders load --config cleanup.policy=compact
+            echo '1:{"id":1}' | kt produce orders -K :
+            kt datagen load --sample '{"id":1}' -n 3
+            for topic in orders load; do kt consume $topic -g billing -n 1; done"#,
+        harmful: r#"kt datagen orders --sample '{"id":1}' -n 3"#,
+        has_dry_run: false,
+        state: ENDS,
+        healthy: r#"kt datagen load --sample '{"id":1}' -n 3"#,
+    },
     // Compaction. The healthy test is repeated beside an application's group.
     Row {
         id: "test-on-live-data",

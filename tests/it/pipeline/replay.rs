@@ -27,6 +27,21 @@ fn a_record_is_replayed_once_to_each_topic() {
 }
 
 #[test]
+fn a_replay_does_not_split_the_keys_of_another_partitioner() {
+    let (user, _broker) = User::with_broker("--topic dlq");
+    user.succeed("kt topics create java other --partitions 6 --config cleanup.policy=compact");
+    user.succeed("seq -f 'k%g:v' 40 | kt produce java -K :");
+    user.succeed("seq -f 'k%g:v' 40 | kt produce other -K : -X partitioner=consistent_random");
+    user.succeed("seq -f 'new%g:v' 10 | kt produce dlq -K :");
+
+    for option in ["--dry-run", ""] {
+        user.fail(&format!("kt dead-letters resend dlq --to other {option}"), "split-keys");
+    }
+    user.succeed("kt expect other --count 40");
+    user.succeed("kt dead-letters resend dlq --to java && kt expect java --count 50");
+}
+
+#[test]
 fn newer_values_stay_and_only_real_tombstones_are_sent() {
     let (user, _broker) = User::with_broker("--topic dlq");
     user.succeed("kt topics create t --config cleanup.policy=compact");

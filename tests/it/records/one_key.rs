@@ -65,6 +65,8 @@ fn a_key_is_not_erased_blindly() {
     user.succeed("echo v | kt produce t -k 42 --key-format long");
 
     user.fail("kt produce t -k 42 --tombstone", "--key-format long");
+    user.succeed("kt produce t -k 42 --tombstone --if-exists --accept wrong-format");
+    assert_ne!(tombstones(&user, "42").trim(), "");
     user.warn("kt produce t -k 42 --tombstone --key-format long", "wrote a tombstone");
 
     user.succeed("kt acls add t --allow-principal 'User:*' --operation Write");

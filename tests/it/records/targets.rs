@@ -1,8 +1,5 @@
 //! Every writer of users' records checks its topic, and says nothing about one that is in order.
 
-use std::collections::BTreeSet;
-use std::path::Path;
-
 use super::with_registry;
 use crate::support::user::User;
 
@@ -13,69 +10,6 @@ fn assert_silent(user: &User, line: &str) {
     let done = user.run(line);
 
     assert_eq!((done.exit, done.err()), (0, String::new()), "{line}");
-}
-
-/// Where a producer starts, and the file that checks its target. `None` if the records are kt's own, or if the client
-/// of a server has chosen their topic.
-const WRITERS: [(&str, Option<&str>); 19] = [
-    ("lines/producer", Some("lines/guard/mod.rs")),
-    ("ops/plan/send.rs", Some("extras/console/change/records.rs")),
-    ("extras/sql/follow/job.rs", Some("extras/sql/follow/job.rs")),
-    ("extras/sql/session/write.rs", Some("extras/sql/session/topics.rs")),
-    ("extras/commands/datagen", Some("extras/commands/datagen/mod.rs")),
-    (
-        "extras/pipeline/dead_letters",
-        Some("extras/pipeline/dead_letters/evidence.rs"),
-    ),
-    ("extras/copy", Some("extras/copy/cluster/prepare.rs")),
-    ("client", None),
-    ("perf", None),
-    ("schemas/registry", None),
-    ("tools/perf_test", None),
-    ("tools/scripts/verifiable_producer.rs", None),
-    ("tools/commands/ready.rs", None),
-    ("extras/chaos", None),
-    ("extras/connect", None),
-    ("extras/console/team/audit.rs", None),
-    ("extras/datagen/demo", None),
-    ("extras/rest", None),
-    ("extras/sql/follow/state/mod.rs", None),
-];
-
-#[test]
-fn every_writer_has_a_row() {
-    let sources = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
-    let starts = ["Producer::start(", "Stream::new(Settings", "AckedProducer::new("];
-    let mut unlisted = BTreeSet::new();
-
-    let mut folders = vec![sources.clone()];
-    while let Some(folder) = folders.pop() {
-        for entry in std::fs::read_dir(folder).unwrap() {
-            let path = entry.unwrap().path();
-            if path.is_dir() {
-                folders.push(path);
-                continue;
-            }
-
-            let text = std::fs::read_to_string(&path).unwrap_or_default();
-            let name = path.strip_prefix(&sources).unwrap();
-            let is_listed = WRITERS.iter().any(|(start, _)| name.starts_with(start));
-            if name.extension() == Some("rs".as_ref()) && starts.iter().any(|start| text.contains(start)) && !is_listed
-            {
-                unlisted.insert(name.to_owned());
-            }
-        }
-    }
-    assert_eq!(
-        unlisted,
-        BTreeSet::new(),
-        "a new writer checks its topic with kt_ops::writes, and gets a row"
-    );
-
-    for check in WRITERS.iter().filter_map(|(_, check)| *check) {
-        let text = std::fs::read_to_string(sources.join(check)).unwrap();
-        assert!(text.contains("kt_ops::writes::"), "{check}");
-    }
 }
 
 #[test]
@@ -104,6 +38,21 @@ fn records_that_retention_would_delete_are_refused_or_kept() {
         user.succeed("kt broker-ctl retain new0 > /dev/null && kt consume new0"),
         "v\n"
     );
+}
+
+#[test]
+fn the_topic_that_an_import_creates_or_changes_is_in_the_journal() {
+    let (user, _broker) = User::with_broker("--override log.retention.bytes=1 --override log.segment.bytes=1048576");
+
+    user.warn(
+        &format!("{OLD_RECORD} | kt produce old --input-format jsonl"),
+        "recorded as change 1",
+    );
+    assert!(user.succeed("kt log 1").contains("topic old"));
+
+    user.write("large", format!("{}\n", "x".repeat(1000)).repeat(3000));
+    user.warn("kt produce large --file large", "has retention.bytes=-1");
+    assert!(user.succeed("kt log 2").contains("retention.bytes"));
 }
 
 #[test]

@@ -302,6 +302,7 @@ impl BurstProducer for NativeProducer {
     }
 }
 
+#[expect(clippy::disallowed_methods, reason = "it is a part of the producer")]
 async fn start_producer(admin: Admin, settings: &Settings) -> Result<Producer, ApiError> {
     let identity = settings.transactional_id.clone();
     let options = Options {

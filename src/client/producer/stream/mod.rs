@@ -193,6 +193,7 @@ impl Stream {
     ///
     /// # Errors
     /// The topic does not appear within `max.block.ms`, access is denied, or the cluster gives no producer id.
+    #[expect(clippy::disallowed_methods, reason = "it is a part of the producer")]
     pub async fn connect(&mut self) -> Result<usize, ApiError> {
         let Settings {
             props,

@@ -21,9 +21,7 @@ use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::ui::{Format, count};
 use kt_frame::{CliError, CliResult, Ui};
 use kt_lines::format::{self, Formats};
-use kt_ops::harm::HarmId;
-use kt_ops::records::path::Part;
-use kt_ops::writes::{Intent, Outline, Target};
+use kt_ops::writes::{self, Block, Outline, Test, TopicState, WriteGate, Writer};
 use kt_schemas::record::Dialect;
 use kt_schemas::value::Value;
 use serde_json::json;
@@ -92,16 +90,15 @@ struct Request {
 }
 
 impl Request {
-    /// The timestamp of the first record, unless that is the time at which it is written.
-    fn oldest_ms(&self) -> Option<i64> {
-        match self.options.clock {
+    /// Whether the records have other timestamps than the time at which they are written.
+    fn is_history(&self) -> bool {
+        matches!(
+            self.options.clock,
             Clock::Steps {
-                start_ms,
                 sets_timestamps: true,
                 ..
-            } => Some(start_ms),
-            _ => None,
-        }
+            }
+        )
     }
 }
 
@@ -131,31 +128,35 @@ impl Verb for Args {
             return print(ui, &request, &models, generator).await;
         };
 
-        let is_new = Target::is_missing(&clients.admin, &topic).await;
-        if is_new && !Target::may_be_created(choice.props()) {
+        if !writes::may_create_topics(choice.props()) {
             reading::ensure_exists(&clients.props, &topic, None).await?;
         }
 
-        let mut check = Target::of_client(&clients.props, &topic).with_admin(&clients.admin);
+        let creation_timeout = Some(connect_deadline::limit(&ui.common, &clients.props)?);
+        let writer = Writer {
+            creation_timeout,
+            test: Some(Test {
+                is_own: Box::new(kt_datagen::is_generated),
+                is_unstructured: false,
+                has_keys: options.keys != Some(0),
+            }),
+            ..Writer::default()
+        };
+        let mut gate = WriteGate::new(&clients.admin, &topic, writer, ui.consent());
         if request.sample.is_some() {
-            format::look_for_subjects(formats::setup(&request.formats, choice.props()), &mut check);
+            format::look_for_subjects(formats::setup(&request.formats, choice.props()), &mut gate);
         }
 
-        let intent = Intent {
-            text_parts: &[Part::Value],
-            oldest_ms: request.oldest_ms(),
-        };
-        check.admit(intent, is_new, &ui.consent()).await?;
-        if !is_new && ui.consent().checks(HarmId::SPLIT_KEYS) {
-            check_keys(ui, &mut check, generator.clone(), options.count).await?;
-        }
+        let mut first = first_records(&request, generator.clone())?;
+        let admission = gate.admit(&mut first).await?;
 
         let settings = producer::Options {
-            creates_topics: Some(connect_deadline::limit(&ui.common, &clients.props)?),
+            creates_topics: creation_timeout,
             follows_recreated: options.count.is_none(),
             ..producer::Options::default()
         };
-        let producer = Producer::start(clients.admin, settings)
+        let producer = admission
+            .start_producer(&clients.admin, settings)
             .await
             .map_err(kt_datagen::Error::from)
             .map_err(failed)?;
@@ -165,19 +166,11 @@ impl Verb for Args {
             .map_err(kt_datagen::Error::from)
             .map_err(failed)?;
 
-        if is_new {
-            check.set_created();
-
-            // A user who may not read the brokers' retention learns it only from the new topic.
-            if let Some(oldest_ms) = intent.oldest_ms
-                && ui.consent().checks(HarmId::EXPIRED_RECORDS)
-                && let Some(harm) = check.check_oldest(oldest_ms).await
-            {
-                ui.consent().permit(harm)?;
-            }
+        if gate.is_topic_missing() {
+            gate.after_sending(first, TopicState::Created);
         }
-        for finding in check.take_findings() {
-            ui.print_err(&finding.line())?;
+        for note in gate.take_notes() {
+            ui.print_err(&note.line())?;
         }
 
         // Schemas are registered only now that everything else has been checked.
@@ -189,23 +182,22 @@ impl Verb for Args {
     }
 }
 
-/// Shows the target the keys that a copy of the generator makes first.
-async fn check_keys(ui: &Ui, target: &mut Target, mut generator: Generator, count: Option<u64>) -> CliResult {
-    const CHECKED_KEYS: u64 = 200;
+/// The records that a copy of the generator makes first.
+fn first_records(request: &Request, mut generator: Generator) -> CliResult<Block> {
+    const CHECKED_RECORDS: u64 = 200;
 
-    let mut keys = Vec::new();
-    for _ in 0..count.unwrap_or(u64::MAX).min(CHECKED_KEYS) {
-        keys.extend(generator.make().map_err(failed)?.key.map(Vec::from));
-    }
+    let mut block = Block::default();
+    for _ in 0..request.options.count.unwrap_or(u64::MAX).min(CHECKED_RECORDS) {
+        let made = generator.make().map_err(failed)?;
 
-    let outlines = keys.iter().map(|key| Outline {
-        key: Some(key),
-        ..Outline::default()
-    });
-    if let Some(harm) = target.check_keys(outlines).await {
-        ui.consent().permit(harm)?;
+        block.push_placed(Outline {
+            key: made.key,
+            value: made.value.unwrap_or_default(),
+            timestamp: request.is_history().then_some(made.timestamp),
+            ..Outline::default()
+        });
     }
-    Ok(())
+    Ok(block)
 }
 
 /// Connects if the records go to a topic, or if a rule takes its values from one. Replaces such rules with the values.

@@ -10,7 +10,7 @@ use kt_frame::ui::count;
 use kt_frame::ui::progress::Work;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Ui};
-use kt_pipeline::dead_letters::{Sent, Survey};
+use kt_pipeline::dead_letters::{Replay, Sent};
 use serde_json::json;
 
 use super::survey::{self, Query, SurveyArgs};
@@ -87,15 +87,18 @@ impl Verb for Args {
 
         let mut problems = std::mem::take(&mut survey.pass.gaps);
         problems.extend(survey.obstacles());
-        problems.extend(resend(ui, survey, request.is_dry_run).await?);
+
+        let replay = survey.admit(&ui.consent()).await?;
+        problems.extend(resend(ui, replay, request.is_dry_run).await?);
 
         survey::fail_with(&problems)
     }
 }
 
 /// Returns the problems of single dead letters.
-async fn resend(ui: &mut Ui, survey: Survey, is_dry_run: bool) -> CliResult<Vec<String>> {
-    let due: Vec<_> = survey
+async fn resend(ui: &mut Ui, replay: Replay, is_dry_run: bool) -> CliResult<Vec<String>> {
+    let due: Vec<_> = replay
+        .survey
         .due()
         .into_iter()
         .map(|(topic, letters)| (topic.to_owned(), letters))
@@ -110,9 +113,9 @@ async fn resend(ui: &mut Ui, survey: Survey, is_dry_run: bool) -> CliResult<Vec<
         ui.print_err("no dead letters are pending")?;
     } else if !is_dry_run {
         ui.flush()?;
-        survey.review().await.map_err(failed)?;
+        replay.survey.review().await.map_err(failed)?;
 
-        sent = Some(send(ui, survey, total).await?);
+        sent = Some(send(ui, replay, total).await?);
     }
 
     if ui.wants_data() {
@@ -125,14 +128,14 @@ async fn resend(ui: &mut Ui, survey: Survey, is_dry_run: bool) -> CliResult<Vec<
     Ok(sent.unwrap_or_default().problems)
 }
 
-async fn send(ui: &mut Ui, survey: Survey, total: usize) -> CliResult<Sent> {
+async fn send(ui: &mut Ui, replay: Replay, total: usize) -> CliResult<Sent> {
     let done = Arc::new(AtomicUsize::new(0));
     let counter = done.clone();
     shutdown::report_progress(move || describe_progress(&counter, total));
 
     let bar = ui.progress(Work::Items("letters", Some(total as u64)));
     let advance = |letters: usize| bar.set((done.fetch_add(letters, Ordering::Relaxed) + letters) as u64);
-    let sent = survey.resend(&advance).await;
+    let sent = replay.resend(&advance).await;
     drop(bar);
 
     let sent = sent.map_err(|e| CliError::failed(format!("{e}\n{}", describe_progress(&done, total))))?;

@@ -2,7 +2,7 @@
 
 use kt_client::ApiError;
 use kt_ops::plan::{Edit, Gate, Outcome, Resource, State};
-use kt_pipeline::dead_letters::Survey;
+use kt_pipeline::dead_letters::Replay;
 use maud::html;
 
 use super::{Proposal, Work};
@@ -13,7 +13,7 @@ use crate::visit::Visit;
 
 #[derive(Debug)]
 pub struct Resending {
-    survey: Survey,
+    replay: Replay,
     pub edit: Edit,
 }
 
@@ -59,13 +59,15 @@ pub(super) async fn propose(visit: &Visit) -> Result<Proposal, Failure> {
             replayed(due),
         )
     });
+    let replay = survey.admit(&visit.consent()).await?;
+
     Ok(Proposal {
         title: format!("Replay the dead-letter records of {topic}"),
         command: command(visit, "dead-letters resend")?,
         name: "dead-letters resend",
-        details: html! { (table(visit, topic, &survey)) p.hint { "Every group that reads an origin gets them again. Producing a record cannot be undone." } },
+        details: html! { (table(visit, topic, &replay.survey)) p.hint { "Every group that reads an origin gets them again. Producing a record cannot be undone." } },
         work: Work {
-            resending: edit.map(|edit| Box::new(Resending { survey, edit })),
+            resending: edit.map(|edit| Box::new(Resending { replay, edit })),
             ..Work::default()
         },
         back: visit.url("topic/dead-letters", &[]) + &visit.params.query(),
@@ -76,14 +78,14 @@ pub(super) async fn propose(visit: &Visit) -> Result<Proposal, Failure> {
 
 impl Resending {
     pub async fn apply(self, gate: Option<&Gate>) -> Vec<Outcome> {
-        let (Self { survey, edit }, mut all) = (self, Vec::new());
+        let (Self { replay, edit }, mut all) = (self, Vec::new());
         let failed = |why: String| Outcome {
             edit: edit.clone(),
             error: Some(ApiError::kafka(why)),
         };
         // The journal keeps its entry after a failure, since some letters may have gone.
         let sending = async {
-            match survey.resend(&drop).await {
+            match replay.resend(&drop).await {
                 Ok(sent) => {
                     all.push(Outcome {
                         edit: Edit {

@@ -1,9 +1,7 @@
 //! Writes a new record, or one that is there already once more.
 
-use kt_formats::TopicPartition;
 use kt_ops::operations::Command;
-use kt_ops::writes::single::{SendRecord, choose_partition};
-use kt_ops::writes::{Outline, Target};
+use kt_ops::writes::{NewRecord, Note, SendRecord, WriteGate, Writer};
 use maud::{Html, html};
 use serde_json::json;
 
@@ -44,6 +42,22 @@ fn preview(headers: &[(&str, Option<&[u8]>)], key: Option<&[u8]>, value: Option<
     html! { (parts::table("Record", &["Part", "Content"], rows)) p.hint { "Producing a record cannot be undone." } }
 }
 
+/// Passes a record through the gate for writes.
+async fn admit(visit: &Visit, topic: &str, record: NewRecord) -> Result<(SendRecord, Html), Failure> {
+    let writer = Writer {
+        has_found_topic: true,
+        ..Writer::default()
+    };
+    let mut gate = WriteGate::new(&visit.cluster.admin().await?, topic, writer, visit.consent());
+
+    let record = gate.admit_record(record).await?;
+    let notes: Vec<Note> = gate.take_notes();
+    Ok((
+        record,
+        html! { @for note in &notes { (parts::notice(Tone::Warn, format!("Note that {note}."))) } },
+    ))
+}
+
 pub(super) async fn produce(visit: &Visit) -> Result<Proposal, Failure> {
     let (params, topic) = (&visit.params, visit.params.required("topic")?);
     let key = params.exact("key").filter(|key| !key.is_empty());
@@ -56,31 +70,26 @@ pub(super) async fn produce(visit: &Visit) -> Result<Proposal, Failure> {
     let sent_value = encoding::encode(visit, topic, "value", value.as_deref()).await?;
     let sent = [("key", &sent_key), ("value", &sent_value)];
 
-    let admin = visit.cluster.admin().await?;
-    let named_partition = params.number("partition")?;
-    let partition = choose_partition(&admin, topic, named_partition, sent_key.bytes.as_deref()).await?;
-
-    let mut target = Target::new(&admin, topic);
-    let outline = Outline {
-        partition: named_partition,
-        key: sent_key.bytes.as_deref(),
-        value: sent_value.bytes.as_deref().unwrap_or_default(),
-        ..Outline::default()
-    };
-    if let Some(harm) = target.check_keys([outline]).await {
-        visit.consent().permit(harm)?;
-    }
-    let findings = target
-        .check_record(sent_key.bytes.as_deref(), sent_value.bytes.as_deref())
-        .await;
-
     let headers = pairs(visit, "headers")?;
+    let record = NewRecord {
+        partition: params.number("partition")?,
+        key: sent_key.bytes.clone(),
+        value: sent_value.bytes.clone(),
+        headers: Vec::from_iter(
+            headers
+                .iter()
+                .map(|(name, value)| (name.clone(), Some(value.clone().into()))),
+        ),
+        repeated_offset: None,
+    };
+    let (record, notes) = admit(visit, topic, record).await?;
+
     let field = |text: Option<&str>, sent: &Encoded| {
         let json = sent.schema.as_ref().and_then(|_| serde_json::from_str(text?).ok());
         json.unwrap_or(json!(text))
     };
     let line = json!({
-        "partition": partition.partition,
+        "partition": record.partition.partition,
         "key": field(key, &sent_key),
         "value": field(value.as_deref(), &sent_value),
         "headers": Vec::from_iter(headers.iter().map(|(key, value)| json!({"key": key, "value": value}))),
@@ -106,18 +115,8 @@ pub(super) async fn produce(visit: &Visit) -> Result<Proposal, Failure> {
     );
     let details = html! {
         @for (part, encoded) in sent { (encoded.notices(visit, part)) }
-        @for finding in &findings { (parts::notice(Tone::Warn, format!("Note that {finding}."))) }
+        (notes)
         (preview(&shown, key.map(str::as_bytes), value.as_deref().map(str::as_bytes)))
-    };
-    let headers = headers
-        .into_iter()
-        .map(|(name, value)| (name, Some(value.into())))
-        .collect();
-    let record = SendRecord {
-        partition,
-        key: sent_key.bytes,
-        value: sent_value.bytes,
-        headers,
     };
     Ok(Proposal {
         title: format!("Produce to {topic}"),
@@ -133,15 +132,16 @@ pub(super) async fn produce(visit: &Visit) -> Result<Proposal, Failure> {
 
 /// The same bytes go to the same partition, with the time of now.
 pub(super) async fn send_again(visit: &Visit) -> Result<Proposal, Failure> {
-    let ((record, offset, details), _) = record::read(visit, |raw, decoded| {
+    let ((record, topic, details), _) = record::read(visit, |raw, decoded| {
         let r = &raw.received;
         let is_exact = r
             .headers
             .iter()
             .enumerate()
             .all(|(n, (name, _))| name.as_bytes() == raw.header_name(n));
-        let record = SendRecord {
-            partition: TopicPartition::new(r.topic, r.partition),
+        let record = NewRecord {
+            partition: Some(r.partition),
+            repeated_offset: Some(r.offset),
             key: r.key.map(Into::into),
             value: r.value.map(Into::into),
             headers: r
@@ -151,21 +151,12 @@ pub(super) async fn send_again(visit: &Visit) -> Result<Proposal, Failure> {
                 .collect(),
         };
         let details = preview(&decoded.headers, decoded.key, decoded.value);
-        (is_exact.then_some(record), r.offset, details)
+        (is_exact.then_some(record), r.topic.to_owned(), details)
     })
     .await?;
     let record = record
         .ok_or_else(|| Failure::invalid("The name of a header is not UTF-8. Use kt consume and kt produce for it."))?;
-    let topic = record.partition.topic.clone();
-
-    if let Some(key) = &record.key {
-        let mut target = Target::new(&visit.cluster.admin().await?, &topic);
-        let checked = target.check_repetition(record.partition.partition, offset, key, record.value.as_deref());
-
-        if let Some(harm) = checked.await {
-            visit.consent().permit(harm)?;
-        }
-    }
+    let (record, notes) = admit(visit, &topic, record).await?;
 
     let read = visit
         .here(record::query(visit)?.raw_command())
@@ -177,7 +168,7 @@ pub(super) async fn send_again(visit: &Visit) -> Result<Proposal, Failure> {
             &visit.here(Command::new("produce --input-format jsonl").word(&topic)),
         ),
         name: "produce",
-        details,
+        details: html! { (notes) (details) },
         work: Work::of(record),
         back: visit.url("record", &[]) + &visit.params.query(),
         onward: Some(visit.url("records", &[("topic", &topic)])),

@@ -63,6 +63,7 @@ impl Audit {
     }
 
     /// A write that is dropped or fails takes its producer along.
+    #[expect(clippy::disallowed_methods, reason = "it writes the console's own topic")]
     async fn send(&self, cluster: &Opened, topic: &Arc<str>, line: &str) -> Result<(), ApiError> {
         let mut kept = self.producer.lock().await;
         let mut producer = match kept.take() {

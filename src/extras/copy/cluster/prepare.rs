@@ -503,6 +503,10 @@ impl Prepared {
 
     /// Writes tombstones, and moves the ends of `target_topics` past them. The ledger has no entry for them, because
     /// their place in the source lies before what it has recorded.
+    #[expect(
+        clippy::disallowed_methods,
+        reason = "a copy moves whole batches, which `hazards` has checked"
+    )]
     async fn delete_revived_keys(&self, to_read: &OffsetsToRead, target_topics: &mut [Topic]) -> Result {
         let admin = &self.cluster.admin;
         let mut producer = Producer::start(admin.clone(), producer::Options::default()).await?;
@@ -528,6 +532,10 @@ impl Prepared {
     }
 
     /// Changes the target as planned, records the start of the run in the ledger, and starts the producer.
+    #[expect(
+        clippy::disallowed_methods,
+        reason = "a copy moves whole batches, which `hazards` has checked"
+    )]
     pub async fn start(mut self, topics: &[Topic], to_read: &OffsetsToRead) -> Result<Writer> {
         // The ledger must know the real configs before they are replaced.
         self.history.defer_configs(&self.deferred)?;

@@ -128,6 +128,7 @@ impl<'a> Appender<'a> {
     }
 
     /// After an error, the producer is dropped, and the next call starts a new one.
+    #[expect(clippy::disallowed_methods, reason = "it writes the mirror's own topics")]
     pub async fn append(&mut self, entries: &[Entry]) -> Result {
         let mut producer = match self.producer.take() {
             Some(producer) => producer,

@@ -276,6 +276,7 @@ impl<'a> Shift<'a> {
     ///
     /// With exactly-once, each slot needs a transactional producer of its own, because slots move between processes.
     /// A connector's task, and a flow without exactly-once, use a single producer.
+    #[expect(clippy::disallowed_methods, reason = "a mirror writes what MirrorMaker 2 would")]
     async fn start_producers(&self) -> Result<BTreeMap<ProducerScope, Producer>> {
         let client = self.flow.target.producer().await?;
         let start = |transactional_id: Option<String>| {

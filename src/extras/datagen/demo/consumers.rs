@@ -105,6 +105,7 @@ async fn consume(member: &mut Member, percent: i64) -> Result {
 }
 
 /// Writes a few orders to the topic of dead letters, with the headers of Kafka Connect.
+#[expect(clippy::disallowed_methods, reason = "the demo has created its topics")]
 pub async fn give_up_on_some(admin: &Admin, props: &Properties) -> Result {
     let mut producer = Producer::start(admin.clone(), Options::default()).await?;
     let (mut outbox, to) = (

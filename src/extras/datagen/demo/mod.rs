@@ -152,6 +152,7 @@ impl Demo {
     ///
     /// # Errors
     /// One of its topics exists.
+    #[expect(clippy::disallowed_methods, reason = "the demo has created its topics")]
     pub async fn start(props: &Properties, brokers: usize) -> Result<Self> {
         let admin = Admin::connect(&ConnectConfig::of_client(props)).await?;
         create_topics(&admin, brokers.min(3) as i16).await?;

@@ -12,6 +12,6 @@ mod survey;
 
 pub use headers::Custom;
 pub use ledger::TOPIC as LEDGER;
-pub use resend::Sent;
+pub use resend::{Replay, Sent};
 pub use sorter::{Choice, DEFAULT_MAX_ATTEMPTS, Fate};
 pub use survey::{Group, Survey};

@@ -14,8 +14,10 @@ use kt_client::producer::{self, Identity, Options, Producer, ProducerId, Sequenc
 use kt_formats::TopicPartition;
 use kt_formats::record::Compression;
 use kt_formats::wire::ErrorCode;
+use kt_ops::harm::Consent;
 use kt_ops::plan::{Edit, Gate, Occasion, Resource, State};
 use kt_ops::records::{Span, Times};
+use kt_ops::writes::{self, Admission, WriteGate, Writer};
 use kt_ops::{operations, storage};
 
 use super::Survey;
@@ -37,7 +39,16 @@ pub struct Sent {
     pub problems: Vec<String>,
 }
 
+/// A survey whose letters have passed the gate for writes.
+#[derive(Debug)]
+pub struct Replay {
+    pub survey: Survey,
+    /// `None` if no letter is due.
+    admission: Option<Admission>,
+}
+
 struct Run<'a> {
+    admission: Admission,
     source: Source,
     sorter: Sorter,
     /// Writes the ledger.
@@ -49,6 +60,31 @@ struct Run<'a> {
 }
 
 impl Survey {
+    /// Passes the letters that are due through the gate of each topic that they go to.
+    ///
+    /// # Errors
+    /// They would do harm.
+    pub async fn admit(mut self, consent: &Consent) -> Result<Replay, writes::Error> {
+        let topics: Vec<String> = self.due().into_keys().map(str::to_owned).collect();
+        let mut admission = None;
+
+        for topic in topics {
+            let writer = Writer {
+                has_found_topic: true,
+                ..Writer::default()
+            };
+            let mut gate = WriteGate::new(&self.source.admin, &topic, writer, consent.clone());
+
+            let mut block = self.hashed_keys.remove(&topic).unwrap_or_default();
+            admission = Some(gate.admit(&mut block).await?);
+        }
+
+        Ok(Replay {
+            survey: self,
+            admission,
+        })
+    }
+
     /// Lets the client's gate ask whether to send the letters that are due.
     ///
     /// # Errors
@@ -67,20 +103,25 @@ impl Survey {
 
         Gate::review(&self.source.admin, &edits, Occasion::Listed).await
     }
+}
 
-    /// Sends the letters that were waiting when this was taken, and no later ones. `progress` gets the size of each batch.
+impl Replay {
+    /// Sends the letters that were waiting when the survey was taken, and no later ones. `progress` gets the size of each batch.
     ///
     /// # Errors
     /// Another run goes on from there.
     pub async fn resend(self, progress: &(dyn Fn(usize) + Sync)) -> Result<Sent> {
-        let Self {
+        let Some(admission) = self.admission else {
+            return Ok(Sent::default());
+        };
+        let Survey {
             mut pass,
             source,
             mut sorter,
             ..
-        } = self;
+        } = self.survey;
         Ledger::create(&source).await?;
-        let scribe = Producer::start(source.admin.clone(), Options::default()).await?;
+        let scribe = admission.start_producer(&source.admin, Options::default()).await?;
         scribe.destination(&super::LEDGER.into(), None).await?;
         // The plan may have been shown for long.
         sorter.ledger.reload(&source, pass.topic_id()).await?;
@@ -100,6 +141,7 @@ impl Survey {
         sorter.evidence.unavailable = unavailable;
 
         let mut run = Run {
+            admission,
             source,
             sorter,
             scribe,
@@ -214,15 +256,17 @@ impl Run<'_> {
 
     /// Sends parcels that a round has entries for, and notes the outcomes. Returns those that were refused for a record.
     async fn deliver(&mut self, mut round: Round, parcels: Vec<Parcel>) -> Result<Vec<(Parcel, producer::Error)>> {
-        let mut producer = Producer::start(
-            self.source.admin.clone(),
-            Options {
-                identity: Identity::Given,
-                keeps_batches_whole: true,
-                ..Options::default()
-            },
-        )
-        .await?;
+        let mut producer = self
+            .admission
+            .start_producer(
+                &self.source.admin,
+                Options {
+                    identity: Identity::Given,
+                    keeps_batches_whole: true,
+                    ..Options::default()
+                },
+            )
+            .await?;
         let sequence = Sequence {
             producer: ProducerId {
                 id: round.producer_id,

@@ -105,6 +105,8 @@ struct Origin {
 #[derive(Debug)]
 pub struct Address {
     pub partition: TopicPartition,
+    /// Whether the key has chosen the partition, because the headers name none of this topic.
+    pub is_by_key: bool,
     pub topic_id: Uuid,
     pub attempt: u32,
     pub original: Option<Original>,
@@ -312,14 +314,18 @@ impl Sorter {
         let topic = self.origins.get(name).ok_or(Fate::UnknownOrigin)?;
 
         let is_origin = told.topic.as_deref() == Some(name);
-        let number = match (told.partition, r.key) {
-            (Some(number), _) if is_origin && (number as usize) < topic.partitions => number,
+        let named = told
+            .partition
+            .filter(|number| is_origin && (*number as usize) < topic.partitions);
+        let number = match (named, r.key) {
+            (Some(number), _) => number,
             (_, Some(key)) => partition_of(key, topic.partitions) as i32,
             (_, None) => r.partition % topic.partitions as i32,
         };
 
         Ok(Address {
             partition: TopicPartition::new(topic.name.clone(), number),
+            is_by_key: named.is_none() && r.key.is_some(),
             topic_id: topic.id,
             attempt: told
                 .attempts

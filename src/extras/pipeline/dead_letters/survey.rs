@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, HashMap};
 use kt_ops::harm::Harm;
 use kt_ops::records::{Filter, NothingJudged};
 use kt_ops::words::count;
+use kt_ops::writes::{Block, Outline};
 use serde_json::{Value, json};
 
 use super::evidence::Evidence;
@@ -58,6 +59,8 @@ pub struct Survey {
     pub ledger_error: Option<Error>,
     pub(super) source: Source,
     pub(super) sorter: Sorter,
+    /// For each compacted topic, the waiting letters that their keys place in it.
+    pub(super) hashed_keys: BTreeMap<String, Block>,
     filter_notes: Vec<String>,
 }
 
@@ -74,6 +77,7 @@ impl Survey {
 
         let mut survey = Self {
             groups: Vec::new(),
+            hashed_keys: BTreeMap::new(),
             filter_notes: Vec::new(),
             pass,
             ledger_error,
@@ -117,6 +121,7 @@ impl Survey {
     async fn count(&mut self, progress: Progress<'_>) -> Result {
         let Self { sorter, pass, .. } = self;
         let mut groups = HashMap::new();
+        let mut hashed_keys = BTreeMap::<_, Block>::new();
         let unsent = if self.ledger_error.is_some() {
             Fate::Unknown
         } else {
@@ -126,7 +131,27 @@ impl Survey {
             let Some(mut told) = sorter.choose(r)? else {
                 return Ok(());
             };
-            let fate = sorter.address(r, &told).err().unwrap_or(unsent);
+            let address = sorter.address(r, &told);
+
+            if let Ok(to) = &address
+                && to.is_by_key
+                && sorter.choice.is_for_replay
+                && sorter.evidence.compacted.contains(&*to.partition.topic)
+            {
+                let value = r.value.unwrap_or_default();
+                hashed_keys
+                    .entry(to.partition.topic.to_string())
+                    .or_default()
+                    .push_placed(Outline {
+                        partition: Some(to.partition.partition),
+                        key: r.key,
+                        // One byte tells a value from a tombstone.
+                        value: &value[..value.len().min(1)],
+                        ..Outline::default()
+                    });
+            }
+
+            let fate = address.err().unwrap_or(unsent);
             let key = |told: &Told| {
                 (
                     told.topic.clone(),
@@ -174,6 +199,7 @@ impl Survey {
         });
 
         self.groups = groups;
+        self.hashed_keys = hashed_keys;
         sorter.claimed.clear();
         Ok(())
     }

@@ -18,7 +18,7 @@ use kt_client::wording;
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
 use kt_ops::records::{Chunk, Span};
-use kt_ops::writes::{self, Retention};
+use kt_ops::writes::{Admission, WriteGate};
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
@@ -26,7 +26,7 @@ use super::checkpoint::{self, Checkpoint};
 use super::feed::{Fed, Feed};
 use super::pipeline::Pipeline;
 use super::resume::{Target, Topics};
-use super::sink::Sink;
+use super::sink::{Records, Sink};
 use super::state::parts::SavedParts;
 use super::{Following, feeders, state};
 use crate::error::{Error, Result, refuse};
@@ -36,11 +36,9 @@ pub struct Job {
     pub group: String,
     pub following: Following,
     pub sink: Sink,
-    /// A job counts only the timestamps of its records: a topic with a size limit is meant to drop its old ones.
-    /// `None` if the target keeps all that the source keeps, or has the retention that the statement names.
-    pub target_check: Option<tokio::sync::Mutex<writes::Target>>,
-    /// `None` if the job has created its target, or the user accepts split keys.
-    pub key_check: Option<tokio::sync::Mutex<writes::Target>>,
+    /// The rows of each step pass it.
+    pub gate: tokio::sync::Mutex<WriteGate>,
+    pub admission: Admission,
     pub has_aggregates: bool,
     /// False only if a job without aggregates cannot have one, for example for lack of permissions.
     pub has_state_topic: bool,
@@ -245,7 +243,7 @@ impl Job {
                 identity: Identity::Transactional(format!("{}-{n}", self.group)),
                 ..Options::default()
             };
-            Ok((n, Producer::start(admin.clone(), options).await?))
+            Ok((n, self.admission.start_producer(admin, options).await?))
         };
         try_join_all(partitions.map(fence)).await.map(BTreeMap::from_iter)
     }
@@ -361,25 +359,18 @@ impl Job {
             false => None,
         };
 
-        let mut work = BTreeMap::<i32, Transaction>::new();
-        let mut retention = self.retention().await;
-        for records in shift
+        let encoded = shift
             .pipeline
-            .step(chunks, &shift.feed, |rows| self.sink.encode(rows))?
-        {
-            if let Some(check) = &self.key_check
-                && let Some(harm) = check.lock().await.check_keys(records.keys()).await
-            {
-                self.following.consent.permit(harm)?;
-            }
+            .step(chunks, &shift.feed, |rows| self.sink.encode(rows))?;
 
+        // After a refusal, the job's offsets stay in front of these rows.
+        let mut block = Records::block(&encoded, target.partitions());
+        self.gate.lock().await.admit(&mut block).await?;
+
+        let mut work = BTreeMap::<i32, Transaction>::new();
+        for records in encoded {
             let transaction = self.transaction_for(records.source_partition(), &mut work, producer);
-            transaction.written += self
-                .sink
-                .add(&records, &target, &mut transaction.outbox, retention.as_mut())?;
-        }
-        if let Some(retention) = &mut retention {
-            self.check_age(retention).await?;
+            transaction.written += self.sink.add(&records, &target, &mut transaction.outbox)?;
         }
 
         let positions = shift.feed.positions();
@@ -402,24 +393,6 @@ impl Job {
         self.has_begun.send_replace(true);
         shift.committed = positions;
         shift.target = shift.topics().after(written).target;
-        Ok(())
-    }
-
-    /// An empty model of the target's retention, if that is worth checking.
-    async fn retention(&self) -> Option<Retention> {
-        let mut target = self.target_check.as_ref()?.lock().await;
-        let facts = target.facts().await?;
-
-        Some(target.retention(facts))
-    }
-
-    /// Stops the job before it writes rows that Kafka would delete at once. Its offsets then stay in front of them.
-    async fn check_age(&self, retention: &mut Retention) -> Result {
-        if let Some(target) = &self.target_check
-            && let Some(harm) = target.lock().await.check_age(retention).await
-        {
-            self.following.consent.permit(harm)?;
-        }
         Ok(())
     }
 

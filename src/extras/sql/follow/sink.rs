@@ -4,7 +4,7 @@ use datafusion::arrow::array::{Array, ArrayRef, AsArray, RecordBatch, new_null_a
 use datafusion::arrow::datatypes::{DataType, Float64Type, Int32Type, Int64Type, TimestampMillisecondType};
 use kt_client::producer::{Destination, Outbox, Outgoing};
 use kt_ops::subjects;
-use kt_ops::writes::{Outline, Retention};
+use kt_ops::writes::{Block, Outline};
 use kt_schemas::SchemaType;
 use kt_schemas::client::{ClientError, SchemaText};
 use kt_schemas::kind::Kind;
@@ -202,18 +202,48 @@ pub struct Records {
 }
 
 impl Records {
-    /// Their keys, for the check of a compacted target.
-    pub fn keys(&self) -> impl Iterator<Item = Outline<'_>> + Send {
-        let count = self
-            .carried
-            .as_ref()
-            .map_or(self.values.len(), |carried| carried.keys.len());
-        let deleted = self.deleted.iter().map(Option::as_deref);
+    /// The records for the gate, in a topic with so many partitions.
+    pub fn block(all: &[Self], partitions: usize) -> Block {
+        let mut block = Block::default();
 
-        deleted.chain((0..count).map(|row| self.key(row))).map(|key| Outline {
-            key,
-            ..Outline::default()
-        })
+        for record in all.iter().flat_map(|records| records.outgoing(partitions)) {
+            block.push_placed(Outline {
+                partition: record.partition,
+                key: record.key,
+                value: record.value.unwrap_or_default(),
+                timestamp: record.timestamp,
+                ..Outline::default()
+            });
+        }
+        block
+    }
+
+    /// The tombstones of the deleted groups, and then a record for each row, without its headers.
+    fn outgoing(&self, partitions: usize) -> impl Iterator<Item = Outgoing<'_>> {
+        let tombstones = self.deleted.iter().map(|key| Outgoing::new(key.as_deref(), None));
+
+        // Records without a key stay together, in their order.
+        let source = usize::try_from(self.source_partition()).unwrap_or(0);
+        let keyless_partition = i32::try_from(source % partitions).ok();
+
+        let carried = self.carried.as_ref();
+        let count = carried.map_or(self.values.len(), |carried| carried.keys.len());
+        let mut values = self.values.iter();
+
+        tombstones.chain((0..count).map(move |row| {
+            let key = self.key(row);
+            let value = if carried.is_some_and(|carried| carried.tombstones.value(row)) {
+                None
+            } else {
+                values.next().and_then(Option::as_deref)
+            };
+
+            Outgoing {
+                partition: if key.is_none() { keyless_partition } else { None },
+                timestamp: carried.and_then(|carried| timestamp_at(carried, row)),
+                ..Outgoing::new(key, value)
+            }
+        }))
     }
 
     fn key(&self, row: usize) -> Option<&[u8]> {
@@ -292,51 +322,26 @@ impl Sink {
         }
     }
 
-    /// Returns how many records it has added, and also adds them to the model of the `retention`.
-    pub fn add(
-        &self,
-        records: &Records,
-        to: &Destination,
-        outbox: &mut Outbox,
-        mut retention: Option<&mut Retention>,
-    ) -> Result<usize> {
-        for key in &records.deleted {
-            outbox.add(to, &Outgoing::new(key.as_deref(), None))?;
-        }
+    /// Returns how many records it has added.
+    pub fn add(&self, records: &Records, to: &Destination, outbox: &mut Outbox) -> Result<usize> {
+        let mut added = 0_usize;
 
-        // Records without a key stay together, in their order.
-        let source = usize::try_from(records.source_partition()).unwrap_or(0);
-        let keyless_partition = i32::try_from(source % to.partitions()).ok();
-
-        let carried = records.carried.as_ref();
-        let count = carried.map_or(records.values.len(), |carried| carried.keys.len());
-        let mut values = records.values.iter();
-        for row in 0..count {
-            let key = records.key(row);
-            let value = match carried.is_some_and(|carried| carried.tombstones.value(row)) {
-                true => None,
-                false => values.next().and_then(Option::as_deref),
+        for record in records.outgoing(to.partitions()) {
+            let headers = match (&records.carried, added.checked_sub(records.deleted.len())) {
+                (Some(carried), Some(row)) => self.headers_at(carried, row),
+                _ => Vec::new(),
             };
-            let headers = carried.map(|carried| self.headers_at(carried, row)).unwrap_or_default();
 
-            let record = Outgoing {
-                partition: if key.is_none() { keyless_partition } else { None },
-                timestamp: carried.and_then(|carried| timestamp_at(carried, row)),
-                headers: &headers,
-                ..Outgoing::new(key, value)
-            };
-            if let Some(retention) = &mut retention {
-                retention.add([Outline {
-                    partition: record.partition,
-                    key,
-                    value: value.unwrap_or_default(),
-                    timestamp: record.timestamp,
-                    ..Outline::default()
-                }]);
-            }
-            outbox.add(to, &record)?;
+            outbox.add(
+                to,
+                &Outgoing {
+                    headers: &headers,
+                    ..record
+                },
+            )?;
+            added += 1;
         }
-        Ok(records.deleted.len() + count)
+        Ok(added)
     }
 
     fn headers_at<'c>(&self, carried: &'c Carried, row: usize) -> Vec<(&'c str, Option<&'c [u8]>)> {

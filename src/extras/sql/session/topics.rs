@@ -4,7 +4,7 @@ use kt_client::admin::{ConfigEntry, ConfigResource, ConfigSource, DescribeConfig
 use kt_ops::harm::{Harm, HarmId};
 use kt_ops::operations::Command;
 use kt_ops::storage::{Topic, describe_new};
-use kt_ops::writes::{Limits, Target};
+use kt_ops::writes::{Limits, WriteGate, Writer};
 
 use super::{Session, Writing};
 use crate::error::{Error, Result, refuse};
@@ -151,40 +151,41 @@ impl Session {
         Ok(self.options.consent.permit(harm.with_command(command))?)
     }
 
-    /// The check that rows go where a compacted topic has their keys, unless the user accepts that they do not.
-    pub(super) async fn key_check(&self, topic: &str) -> Result<Option<Target>> {
+    /// The gate for the rows that go to a topic, which exists.
+    pub(super) async fn gate(&self, topic: &str, writer: Writer) -> Result<WriteGate> {
+        let writer = Writer {
+            has_found_topic: true,
+            ..writer
+        };
         let admin = self.cluster.admin().await?;
-        let is_wanted = self.options.consent.checks(HarmId::SPLIT_KEYS);
 
-        Ok(is_wanted.then(|| Target::new(admin, topic)))
+        Ok(WriteGate::new(admin, topic, writer, self.options.consent.clone()))
     }
 
-    /// The check of a job's rows against the retention of its target, unless that can delete only what is meant to go.
-    pub(super) async fn age_check(&self, writing: &Writing, source: &str) -> Result<Option<Target>> {
-        if !self.options.consent.checks(HarmId::EXPIRED_RECORDS) {
-            return Ok(None);
+    /// Whether the retention of a job's target can delete only what is meant to go.
+    pub(super) async fn expects_expiry(&self, writing: &Writing, source: &str) -> Result<bool> {
+        if writing.with.retention_ms.is_some_and(|asked| asked >= 0) {
+            return Ok(true);
+        }
+        if has_event_times(writing, source) {
+            return Ok(false);
         }
 
         let admin = self.cluster.admin().await?;
-        let mut target = Target::new(admin, &writing.target.topic);
-        let Some(facts) = target.facts().await else {
-            return Ok(Some(target));
-        };
-        let Some(limit) = facts.limits.retention_ms else {
-            return Ok(None);
-        };
-        if writing.with.retention_ms.is_some_and(|asked| asked >= 0) {
-            return Ok(None);
-        }
+        let (of_source, of_target) = tokio::join!(
+            Limits::of_topic(admin, source),
+            Limits::of_topic(admin, &writing.target.topic)
+        );
 
         // Kafka deletes whole segments, so a source also has records that are somewhat older than its retention.
-        let of_source = Target::new(admin, source).facts().await;
-        let source_limit = of_source
-            .filter(|facts| !facts.limits.is_assumed)
-            .and_then(|facts| facts.limits.retention_ms);
-        let keeps_as_long = source_limit.is_some_and(|source_limit| source_limit <= limit);
+        let source_ms = of_source
+            .filter(|limits| !limits.is_assumed)
+            .and_then(|limits| limits.retention_ms);
+        let target_ms = of_target.and_then(|limits| limits.retention_ms);
 
-        Ok((!keeps_as_long || has_event_times(writing, source)).then_some(target))
+        Ok(source_ms
+            .zip(target_ms)
+            .is_some_and(|(source_ms, target_ms)| source_ms <= target_ms))
     }
 
     /// Creates a job's target if it is missing, and returns whether it was, and its replication factor.

@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use datafusion::logical_expr::LogicalPlan;
 use futures_util::TryStreamExt;
-use kt_client::producer::{self, Producer};
-
+use kt_client::producer;
 use kt_ops::words::count;
+use kt_ops::writes::{Block, Writer};
 use kt_schemas::kind::Kind;
 
 use super::{Answer, Session};
@@ -16,7 +16,7 @@ use crate::follow::checkpoint::{self, Checkpoint, JobId};
 use crate::follow::job::Job;
 use crate::follow::mapping::{Mapping, Selected};
 use crate::follow::pipeline::{Origin, Output};
-use crate::follow::sink::Sink;
+use crate::follow::sink::{Records, Sink};
 use crate::follow::{self, Following};
 use crate::planner::{Mode, Planned, Planner};
 use crate::run::{Progress, Run};
@@ -147,7 +147,14 @@ impl Session {
         let saved = Checkpoint::peek(&self.cluster, &id).await?;
         let has_state_topic = self.ensure_state_topic(&group, replicas, has_aggregates).await?;
 
-        let key_check = self.key_check(&target.topic).await?.filter(|_| !is_target_new);
+        let writer = Writer {
+            has_new_topic: is_target_new,
+            expects_expiry: self.expects_expiry(&writing, &source).await?,
+            is_job: true,
+            ..Writer::default()
+        };
+        let mut gate = self.gate(&target.topic, writer).await?;
+        let admission = gate.admit(&mut Block::default()).await?;
 
         let line = format!("job {id} reads {source} and writes {}, as group {group}", target.topic);
         let job = Job {
@@ -155,8 +162,8 @@ impl Session {
             group,
             following,
             sink,
-            target_check: self.age_check(&writing, &source).await?.map(Into::into),
-            key_check: key_check.map(Into::into),
+            gate: gate.into(),
+            admission,
             has_aggregates,
             has_state_topic,
             fingerprint: fingerprint(&writing.query, has_aggregates),
@@ -224,27 +231,24 @@ impl Session {
         let mapping = fit(Selected::of(&planned, Some(&names))?, &mut target, None, is_defined)?;
 
         let (admin, sink) = (self.cluster.admin().await?, self.sink(&target, mapping).await?);
-        let mut producer = Producer::start(admin.clone(), producer::Options::default()).await?;
-        let to = producer.destination(&sink.topic, None).await?;
-        let mut key_check = self.key_check(&sink.topic).await?;
-        let (mut outbox, mut written) = (producer.outbox(), 0);
-        for rows in self
-            .batches(planned.plan, &self.new_run(false))
-            .try_collect::<Vec<_>>()
-            .await?
-        {
-            written += rows.num_rows();
-            let encoded = sink.encode(Output {
-                rows,
-                origin: Origin::Values,
-            })?;
+        let batches: Vec<_> = self.batches(planned.plan, &self.new_run(false)).try_collect().await?;
+        let written = batches.iter().map(|rows| rows.num_rows()).sum();
 
-            if let Some(check) = &mut key_check
-                && let Some(harm) = check.check_keys(encoded.keys()).await
-            {
-                self.options.consent.permit(harm)?;
-            }
-            sink.add(&encoded, &to, &mut outbox, None)?;
+        let mut encoded = Vec::new();
+        for rows in batches {
+            let origin = Origin::Values;
+            encoded.push(sink.encode(Output { rows, origin })?);
+        }
+
+        // Rows of values have no timestamps, so it does not matter in which partition those without a key are counted.
+        let mut gate = self.gate(&sink.topic, Writer::default()).await?;
+        let admission = gate.admit(&mut Records::block(&encoded, 1)).await?;
+
+        let mut producer = admission.start_producer(admin, producer::Options::default()).await?;
+        let to = producer.destination(&sink.topic, None).await?;
+        let mut outbox = producer.outbox();
+        for records in &encoded {
+            sink.add(records, &to, &mut outbox)?;
         }
         producer.write_all(outbox).await?;
         Ok(Answer::Done(Some(format!(

@@ -29,7 +29,7 @@ use super::wording::HIDDEN_POLICY;
 use super::{Cause, IMMINENT_MS, Threat};
 use crate::lag::Report;
 use crate::plan::State;
-use crate::writes::Target;
+use crate::writes::looks_compacted;
 
 /// The number of topics per DescribeConfigs request. The configs of a topic take about 10 kB with their synonyms.
 const TOPICS_AT_ONCE: usize = 500;
@@ -131,7 +131,7 @@ fn lifts_retention(edit: &CleanupEdit<'_>) -> bool {
 
 /// Judges more partitions by the topic's records, because reading its configs has failed with `error`.
 async fn cause_of_growth(admin: &Admin, topic: &str, error: &ApiError) -> Option<Cause> {
-    match Target::new(admin, topic).looks_compacted().await {
+    match looks_compacted(admin, topic).await {
         Truth::Yes => Some(Cause::MovedKeys),
         Truth::No => None,
         Truth::Unknown(()) => Some(Cause::Unknown(format!("{HIDDEN_POLICY}: {}", error.text()))),

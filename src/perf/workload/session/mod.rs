@@ -196,7 +196,7 @@ impl<'a> Session<'a> {
     async fn connect_producers(&self, topic_index: usize, name: &str) -> Result<Vec<Generator>> {
         let workload = &self.test.workload;
         let mut props = self.test.props.producer.clone();
-        props.set_default("client.id", library::PRODUCER_ID);
+        props.set_default("client.id", kt_java::perf_clients::PRODUCER);
         let topic = workload.library.find_topic(&props, name).await?;
 
         let clients = (0..workload.layout.producers).map(|index| {

@@ -182,6 +182,7 @@ async fn next_epoch(admin: &Admin) -> Result<ProducerId, Error> {
     }
 }
 
+#[expect(clippy::disallowed_methods, reason = "it writes the registry's own topic")]
 async fn start(admin: &Admin, id: ProducerId) -> Result<Producer, producer::Error> {
     let options = Options {
         identity: Identity::Given,

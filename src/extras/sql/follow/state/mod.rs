@@ -282,7 +282,10 @@ pub async fn save_start(job: &Job, offsets: &BTreeMap<i32, i64>) -> Result {
 /// Writes a record outside of the job's transactions.
 pub(super) async fn save_at_once(job: &Job, key: &[u8], value: &impl Serialize) -> Result {
     let json = serde_json::to_vec(value).map_err(damaged)?;
-    let mut producer = Producer::start(job.admin().await?.clone(), Options::default()).await?;
+    let mut producer = job
+        .admission
+        .start_producer(job.admin().await?, Options::default())
+        .await?;
 
     let mut outbox = producer.outbox();
     add(&mut outbox, &destination(job, &mut producer).await?, key, Some(&json))?;

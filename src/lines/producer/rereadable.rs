@@ -6,8 +6,10 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use kt_client::props::Properties;
+use kt_ops::writes::Skimmed;
 
-use crate::producer::{Error, Input, Skimmed, Splitting, skim};
+use super::preview::skim;
+use super::{Error, Input, Splitting};
 
 /// An input that is on disk, and so can be read ahead of the run.
 #[derive(Debug)]
