@@ -2,14 +2,9 @@
 
 use kt_client::admin::{AclBinding, NodeInfo, PartitionReassignment, TopicPartitionInfo, format_topic_id};
 use kt_formats::TopicPartition;
-#[cfg(feature = "schemas")]
-use kt_schemas::client::{SchemaText, Version};
 use serde_json::{Map, Value, json};
 
-use crate::connect::Config;
-use crate::connect::status::{self, Connector, Instance};
 use crate::journal::{Recorded, RunningMoves};
-use crate::lag::Group;
 use crate::plan::{Outcome, State, wording};
 use crate::reassign::planner::Move;
 use crate::reassign::survey::Copied;
@@ -45,46 +40,6 @@ pub fn partition(of: &Topic, partition: &TopicPartitionInfo) -> Value {
     row["adding_replicas"] = json!(moving.map(|reassignment| &reassignment.adding_replicas));
     row["removing_replicas"] = json!(moving.map(|reassignment| &reassignment.removing_replicas));
     row
-}
-
-/// Rounds a rate to one decimal place.
-fn rounded(rate: Option<f64>) -> Option<f64> {
-    rate.map(|rate| (rate * 10.0).round() / 10.0)
-}
-
-pub fn group_lag(group: &Group, now_ms: i64) -> Value {
-    json!({
-        "group": group.name,
-        "verdict": group.verdict().name(),
-        // The number of members is null if the state of the group is unknown.
-        "members": group.state.map(|_| group.members.len()),
-        "lag": group.lag(),
-        "lag_ms": group.lag_ms(),
-        "rate": rounded(group.rate(now_ms)),
-        "catch_up_ms": group.catch_up_ms(now_ms),
-        "reason": group.reason(),
-        "lost": group.lost(),
-        "type": group.kind(),
-        "known_lag": group.known_lag(),
-    })
-}
-
-pub fn partition_lags(group: &Group, now_ms: i64) -> impl Iterator<Item = Value> {
-    group.partitions.iter().map(move |row| {
-        json!({
-            "group": group.name,
-            "topic": &*row.partition.topic,
-            "partition": row.partition.partition,
-            "verdict": row.verdict.name(),
-            "offset": row.committed(),
-            "lag": row.lag,
-            "lag_ms": row.lag_ms,
-            "rate": rounded(row.rate(now_ms)),
-            "catch_up_ms": row.catch_up_ms(now_ms),
-            "lost": group.lost_in(row),
-            "reason": group.reason_in(row),
-        })
-    })
 }
 
 pub fn outcome(Outcome { edit, error }: &Outcome) -> Value {
@@ -160,72 +115,4 @@ pub fn plan_file(moves: &[Move]) -> Value {
         .collect();
 
     json!({"version": 1, "partitions": partitions})
-}
-
-pub fn connector(connector: &Connector) -> Value {
-    let status = &connector.status;
-
-    json!({
-        "name": connector.name,
-        "type": connector.kind,
-        "state": connector.overall_state().to_string(),
-        "tasks": connector.task_count,
-        "running": status.tasks.iter().filter(|task| task.state == status::State::Running).count(),
-        "cause": connector.problem(),
-    })
-}
-
-fn task(task: &Instance) -> Value {
-    json!({
-        "task": task.task,
-        "state": task.state.to_string(),
-        "worker": task.worker,
-        "cause": task.cause(),
-        "trace": task.trace,
-    })
-}
-
-/// The detailed row of a connector. `config` is included as it is, so the caller must hide its secrets.
-pub fn described_connector(connector: &Connector, topics: Option<&[String]>, config: &Config) -> Value {
-    let instance = &connector.status.connector;
-    let tasks: Vec<_> = connector.status.tasks.iter().map(task).collect();
-    json!({
-        "name": connector.name,
-        "type": connector.kind,
-        "state": instance.state.to_string(),
-        "worker": instance.worker,
-        "cause": instance.cause(),
-        "trace": instance.trace,
-        "tasks": tasks,
-        "topics": topics,
-        "config": config,
-    })
-}
-
-#[cfg(feature = "schemas")]
-pub fn subject(latest: &Version) -> Value {
-    json!({
-        "subject": latest.subject,
-        "version": latest.version,
-        "id": latest.id,
-        "type": latest.schema.kind.to_string(),
-    })
-}
-
-/// `version` is `None` if the schema was looked up by its id.
-#[cfg(feature = "schemas")]
-pub fn schema(version: Option<&Version>, id: u32, schema: &SchemaText) -> Value {
-    let references: Vec<_> = schema
-        .references
-        .iter()
-        .map(|reference| json!({"name": reference.name, "subject": reference.subject, "version": reference.version}))
-        .collect();
-    json!({
-        "subject": version.map(|found| &found.subject),
-        "version": version.map(|found| found.version),
-        "id": id,
-        "type": schema.kind.to_string(),
-        "schema": schema.text,
-        "references": references,
-    })
 }

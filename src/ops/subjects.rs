@@ -1,8 +1,9 @@
 //! Lists and describes the subjects of a schema registry. All calls block.
 
-use kt_schemas::client::{Client, ClientError, Rule, Setting, Version};
+use kt_schemas::client::{Client, ClientError, Rule, SchemaText, Setting, Version};
 use kt_schemas::framing::SchemaId;
 use kt_schemas::record::{Dialect, Encoder};
+use serde_json::{Value, json};
 
 use crate::harm::{Harm, HarmId};
 use crate::spelling::near_miss_of;
@@ -124,4 +125,30 @@ pub fn version_of(registry: &Client, subject: &str, id: &str) -> Option<Version>
 
     let normalize = false;
     registry.look_up(subject, &schema, normalize).ok()
+}
+
+pub fn subject_row(latest: &Version) -> Value {
+    json!({
+        "subject": latest.subject,
+        "version": latest.version,
+        "id": latest.id,
+        "type": latest.schema.kind.to_string(),
+    })
+}
+
+/// `version` is `None` if the schema was looked up by its id.
+pub fn schema_row(version: Option<&Version>, id: u32, schema: &SchemaText) -> Value {
+    let references: Vec<_> = schema
+        .references
+        .iter()
+        .map(|reference| json!({"name": reference.name, "subject": reference.subject, "version": reference.version}))
+        .collect();
+    json!({
+        "subject": version.map(|found| &found.subject),
+        "version": version.map(|found| found.version),
+        "id": id,
+        "type": schema.kind.to_string(),
+        "schema": schema.text,
+        "references": references,
+    })
 }

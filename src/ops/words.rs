@@ -4,6 +4,9 @@ use std::borrow::Cow;
 
 use bytesize::ByteSize;
 
+/// Shown in place of a secret (Kafka: `Password.HIDDEN`).
+pub const HIDDEN: &str = "[hidden]";
+
 /// Formats a number with its noun: `1 broker`, `2 brokers`.
 pub fn count(n: usize, what: &str) -> String {
     format!("{n} {what}{}", if n == 1 { "" } else { "s" })

@@ -18,7 +18,8 @@ use kt_frame::process::system;
 use kt_frame::server::{LogArgs, StopCondition};
 use kt_frame::{CliError, CliResult, Dialect, Ui};
 use kt_ops::connect::Workers;
-use kt_ops::journal::{Journal, Origin};
+use kt_ops::journal::Journal;
+use kt_ops::origin::Origin;
 
 pub(crate) static COMMAND: Command = Command {
     name: "ui",

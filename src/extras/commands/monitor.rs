@@ -15,7 +15,7 @@ use kt_frame::definition::{self, Command, Effect, Runtime, Verb};
 use kt_frame::server::{LogArgs, StopCondition};
 use kt_frame::{CliError, CliResult, Dialect, Ui};
 use kt_monitor::{Cluster, Monitor, Protection, Receivers, Webhook, burrow_config};
-use kt_ops::lag;
+use kt_ops::{lag, lag_policy};
 
 pub(crate) static COMMAND: Command = Command {
     name: "monitor",
@@ -207,7 +207,7 @@ pub(super) async fn start(
     host: &str,
     port: u16,
     clusters: Vec<Cluster>,
-    policy: Arc<lag::Policy>,
+    policy: Arc<lag_policy::Policy>,
     receivers: Receivers,
     protection: Protection,
 ) -> CliResult<Monitor> {

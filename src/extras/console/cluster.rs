@@ -9,8 +9,8 @@ use kt_client::admin::Admin;
 use kt_client::props::Properties;
 use kt_client::{ApiError, ConnectConfig};
 use kt_ops::connect::{self, Workers};
-use kt_ops::health;
-use kt_ops::journal::Origin;
+use kt_ops::liveness;
+use kt_ops::origin::Origin;
 use kt_ops::records::{Decoder, Spelling};
 use parking_lot::Mutex;
 use serde_json::Value;
@@ -117,7 +117,7 @@ impl Opened {
                 .probe
                 .get_or_try_init(|| Admin::connect(&cluster.given.connect))
                 .await?;
-            health::presence(&probe.with_timeout(QUESTION_LIMIT * 2)).await
+            liveness::presence(&probe.with_timeout(QUESTION_LIMIT * 2)).await
         });
         let servers = &self.given.origin.servers;
         match tokio::time::timeout(PRESENCE_LIMIT, asked).await {

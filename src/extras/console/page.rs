@@ -4,8 +4,8 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use kt_client::ApiError;
 use kt_formats::wire::ErrorCode;
+use kt_ops::command::Command;
 use kt_ops::harm::{HarmId, Refused};
-use kt_ops::operations::Command;
 use maud::Html;
 use serde_json::Value;
 

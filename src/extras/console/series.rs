@@ -147,7 +147,7 @@ impl History {
             }
         }
 
-        for (n, topic) in report.topics.iter().enumerate() {
+        for (n, topic) in report.survey.topics.iter().enumerate() {
             samples.push((Metric::TopicRate(topic.name.clone()), rates.get(n).copied().flatten()));
         }
 

@@ -8,6 +8,7 @@ use std::time::Duration;
 use kt_client::admin::Admin;
 use kt_ops::lag::{self, Group, Report, Tracker};
 use kt_ops::status::{self, Status};
+use kt_ops::survey::{self, Survey};
 use parking_lot::{Mutex, RwLock};
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, timeout};
@@ -135,7 +136,7 @@ pub fn start(cluster: &Arc<Opened>, jobs: &Jobs) {
 
 async fn rounds(cluster: &Opened, admin: &Admin) {
     let watch = &cluster.watch;
-    if let Ok(report) = lag::metadata(admin).await {
+    if let Ok(report) = survey::metadata(admin).await.map(Report::of) {
         watch.seen.send_modify(|seen| seen.report = Some(Arc::new(report)));
     }
     let options = lag::Options {
@@ -203,7 +204,7 @@ impl Seen {
         // A new topic has no rate yet. Any other unknown rate makes the sum unknown.
         let traffic = earlier.and_then(|earlier| {
             let is_counted = |name: &str| !name.starts_with("__") && earlier.topic(name).is_some();
-            let topics = report.topics.iter().zip(&rates);
+            let topics = report.survey.topics.iter().zip(&rates);
             topics
                 .filter(|(topic, _)| is_counted(&topic.name))
                 .map(|(_, rate)| *rate)
@@ -227,28 +228,26 @@ impl Seen {
         };
         let is_shown = |name: &str| rights.allow(Right::Look, name);
         let incomplete = || "Some requests to the brokers failed, so data may be missing.".to_owned();
+        let topics = all.survey.topics.iter().filter(|topic| is_shown(&topic.name));
+        let groups = all.groups.iter().filter(|group| is_shown(&group.name));
+
         let report = Report {
-            topics: all
-                .topics
-                .iter()
-                .filter(|topic| is_shown(&topic.name))
-                .cloned()
-                .collect(),
-            groups: all
-                .groups
-                .iter()
-                .filter(|group| is_shown(&group.name))
-                .cloned()
-                .collect(),
-            gaps: Vec::from_iter(all.gaps.first().map(|_| incomplete())),
-            brokers: all.brokers.clone(),
-            cluster_id: all.cluster_id.clone(),
-            failure: None,
+            survey: Survey {
+                topics: topics.cloned().collect(),
+                groups: Vec::new(),
+                gaps: Vec::from_iter(all.survey.gaps.first().map(|_| incomplete())),
+                brokers: all.survey.brokers.clone(),
+                cluster_id: all.survey.cluster_id.clone(),
+                failure: None,
+                ..all.survey
+            },
+            groups: groups.cloned().collect(),
             ..*all
         };
         Self {
             rates: Arc::new(
-                all.topics
+                all.survey
+                    .topics
                     .iter()
                     .zip(&*self.rates)
                     .filter(|(topic, _)| is_shown(&topic.name))
@@ -270,7 +269,7 @@ impl Seen {
 
 /// Returns `None` if there are none, but ACLs may hide some from the console's principal.
 pub fn visible_groups(report: &Report) -> Option<&[Group]> {
-    let may_all_be_hidden = report.groups.is_empty() && report.visibility.lacks_groups;
+    let may_all_be_hidden = report.groups.is_empty() && report.survey.visibility.lacks_groups;
     (!may_all_be_hidden).then_some(&report.groups)
 }
 
@@ -317,19 +316,19 @@ fn offline_partitions_and_hidden_groups_are_not_zero() {
     let mut seen = Seen::default();
 
     for (time_ms, end, traffic) in [(0, Some(0), None), (1000, Some(5), Some(5.0)), (2000, None, None)] {
-        let topic = lag::Topic {
+        let topic = survey::Topic {
             name: "t".into(),
-            partitions: vec![lag::Partition {
+            partitions: vec![survey::Partition {
                 end,
                 ..Default::default()
             }],
         };
         let mut report = Report {
             time_ms,
-            topics: vec![topic],
             ..Report::default()
         };
-        report.visibility.lacks_groups = true;
+        report.survey.topics.push(topic);
+        report.survey.visibility.lacks_groups = true;
 
         assert_eq!(
             seen.take(report, Instant::now()),

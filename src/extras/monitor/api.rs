@@ -168,7 +168,7 @@ async fn topics(call: Call) -> Response {
         Some(call.success(
             "topic list returned",
             "topics",
-            report.topics.iter().map(|t| &*t.name).collect(),
+            report.survey.topics.iter().map(|t| &*t.name).collect(),
         ))
     })
 }

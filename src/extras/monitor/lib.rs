@@ -4,6 +4,7 @@
 //! cluster.
 #![warn(unused_crate_dependencies)]
 
+use kt_ops::{lag, lag_policy};
 #[cfg(test)]
 use kt_test_env as _;
 
@@ -21,7 +22,6 @@ use std::time::Duration;
 
 use kt_client::ConnectConfig;
 use kt_formats::boxed;
-use kt_ops::lag;
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
 
@@ -74,7 +74,7 @@ impl Monitor {
         host: &str,
         port: u16,
         clusters: Vec<Cluster>,
-        policy: Arc<lag::Policy>,
+        policy: Arc<lag_policy::Policy>,
         receivers: Receivers,
         protection: Protection,
     ) -> io::Result<Self> {

@@ -7,9 +7,10 @@ use kt_http::exposition::Family;
 use kt_http::exposition::Label::{Number, Text};
 use kt_ops::broker_load::Load;
 use kt_ops::findings::{Finding, Id};
-use kt_ops::health::Quorum;
-use kt_ops::lag::{Group, Partition, PartitionLag, Report, Rules, Topic, Verdict};
+use kt_ops::lag::{Group, PartitionLag, Report, Rules, Verdict};
+use kt_ops::liveness::Quorum;
 use kt_ops::status;
+use kt_ops::survey::{Partition, Topic};
 
 use crate::api::burrow_status;
 use crate::watched::{Latest, Slow, Watched};
@@ -91,8 +92,8 @@ static METRICS: &[(&str, &str, Source)] = &[
     ("kt_broker_heap_used_bytes", "Used heap of the JVM", Source::Load(|l| Some(l.heap_used_bytes? as f64))),
     ("kt_broker_heap_max_bytes", "Maximum heap of the JVM", Source::Load(|l| Some(l.heap_max_bytes? as f64))),
 
-    ("kafka_brokers", "Brokers that are running", Source::Report(|r, _, f| f.add(&[], number(r.brokers.len())))),
-    ("kafka_broker_info", "Address of a broker", Source::Report(|r, _, f| r.brokers.iter().for_each(|b| f.add(&[("address", Text(&b.address().to_string())), ("id", Number(b.id.into()))], 1)))),
+    ("kafka_brokers", "Brokers that are running", Source::Report(|r, _, f| f.add(&[], number(r.survey.brokers.len())))),
+    ("kafka_broker_info", "Address of a broker", Source::Report(|r, _, f| r.survey.brokers.iter().for_each(|b| f.add(&[("address", Text(&b.address().to_string())), ("id", Number(b.id.into()))], 1)))),
     ("kafka_topic_partitions", "Partitions of a topic", Source::Topics(|t| number(t.partitions.len()))),
     ("kafka_topic_partition_current_offset", "End offset", Source::Partitions(|p| p.end)),
     ("kafka_topic_partition_oldest_offset", "Start offset", Source::Partitions(|p| p.start)),
@@ -174,11 +175,13 @@ fn add(source: Source, [group, topic, partition]: Labels, latest: &Latest, rules
     };
     match source {
         Source::Topics(value) => report
+            .survey
             .topics
             .iter()
             .for_each(|t| family.add(&[(topic, Text(&t.name))], value(t))),
         Source::Partitions(value) => {
             for (t, (n, p)) in report
+                .survey
                 .topics
                 .iter()
                 .flat_map(|t| (0..).zip(&t.partitions).map(move |p| (t, p)))
@@ -299,7 +302,7 @@ fn problems(latest: &Latest, family: &mut Family<'_>) {
     }
 
     let Some(report) = &latest.report else { return };
-    let partitions = || report.topics.iter().flat_map(|topic| &topic.partitions);
+    let partitions = || report.survey.topics.iter().flat_map(|topic| &topic.partitions);
     add(
         "offline_partitions",
         partitions().filter(|p| p.leader.is_none()).count(),
@@ -314,7 +317,7 @@ fn problems(latest: &Latest, family: &mut Family<'_>) {
             .filter(|partition| !status.under_replicated.contains(partition));
         moving.filter_map(|partition| report.partition(partition))
     });
-    let is_behind = |p: &&kt_ops::lag::Partition| p.leader.is_some() && p.in_sync < p.replicas;
+    let is_behind = |p: &&kt_ops::survey::Partition| p.leader.is_some() && p.in_sync < p.replicas;
     add(
         "under_replicated_partitions",
         partitions().filter(is_behind).count() - only_moving.filter(is_behind).count(),
@@ -363,22 +366,25 @@ fn problems(latest: &Latest, family: &mut Family<'_>) {
 
 /// With KRaft, the metadata names any broker as the controller.
 fn controller(report: &Report, slow: Option<&Slow>) -> Option<i32> {
-    slow.map_or(report.controller, |slow| slow.status.controller)
+    slow.map_or(report.survey.controller, |slow| slow.status.controller)
 }
 
 fn cluster_info(report: &Report, slow: Option<&Slow>, family: &mut Family<'_>) {
     let labels = [
         ("cluster_version", Text("unknown")),
-        ("broker_count", Number(report.brokers.len() as i64)),
+        ("broker_count", Number(report.survey.brokers.len() as i64)),
         ("controller_id", Number(controller(report, slow).unwrap_or(-1).into())),
-        ("cluster_id", Text(report.cluster_id.as_deref().unwrap_or_default())),
+        (
+            "cluster_id",
+            Text(report.survey.cluster_id.as_deref().unwrap_or_default()),
+        ),
     ];
     family.add(&labels, 1);
 }
 
 /// With `controller`, there is a label that says which one it is.
 fn brokers(report: &Report, family: &mut Family<'_>, controller: Option<i32>, value: impl Fn(i32) -> Option<i64>) {
-    for broker in &report.brokers {
+    for broker in &report.survey.brokers {
         let labels = [
             ("broker_id", Number(broker.id.into())),
             ("address", Text(&broker.host)),
@@ -402,7 +408,7 @@ fn broker_sizes(report: &Report, slow: Option<&Slow>, family: &mut Family<'_>) {
 }
 
 fn topic_info(report: &Report, slow: Option<&Slow>, family: &mut Family<'_>) {
-    for topic in &report.topics {
+    for topic in &report.survey.topics {
         let policy = slow.and_then(|slow| slow.cleanup_policies.get(&*topic.name));
         let labels = [
             ("topic_name", Text(&topic.name)),

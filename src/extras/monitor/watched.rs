@@ -9,8 +9,11 @@ use kt_client::props::Properties;
 use kt_client::{ApiError, Bootstrap, wording};
 use kt_ops::broker_load::{self, BrokerLoad};
 use kt_ops::findings::{self, Finding, Ignored, Snapshot};
-use kt_ops::lag::{self, Policy, Report, Rules, Tracker, Visibility};
+use kt_ops::lag::{self, Report, Rules, Tracker};
+use kt_ops::lag_policy::Policy;
 use kt_ops::status::{self, Status};
+use kt_ops::survey;
+use kt_ops::visibility::Visibility;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio::time::{Instant, MissedTickBehavior};
@@ -77,10 +80,10 @@ struct Outline {
 impl Outline {
     fn of(report: &Report) -> Self {
         Self {
-            brokers: report.brokers.len(),
-            offline: report.topics.iter().map(lag::Topic::offline).sum(),
-            under_replicated: report.topics.iter().map(lag::Topic::under_replicated).sum(),
-            has_failed_requests: report.failure.is_some(),
+            brokers: report.survey.brokers.len(),
+            offline: report.survey.topics.iter().map(survey::Topic::offline).sum(),
+            under_replicated: report.survey.topics.iter().map(survey::Topic::under_replicated).sum(),
+            has_failed_requests: report.survey.failure.is_some(),
         }
     }
 
@@ -194,7 +197,7 @@ impl Watched {
                 }
             };
             alerts.update(Ok(&report));
-            if std::mem::replace(&mut visibility, report.visibility) != report.visibility
+            if std::mem::replace(&mut visibility, report.survey.visibility) != report.survey.visibility
                 && let Some(caveat) = visibility.caveat()
             {
                 tracing::warn!("cluster {}: {caveat}", self.name);
@@ -206,11 +209,12 @@ impl Watched {
                 );
             }
             report
+                .survey
                 .gaps
                 .iter()
                 .filter(|gap| !told.1.contains(*gap))
                 .for_each(|gap| tracing::warn!("cluster {}: {gap}", self.name));
-            told = (report.is_sampled, report.gaps.clone());
+            told = (report.is_sampled, report.survey.gaps.clone());
             let mut latest = self.latest.lock();
             if latest.error.take().is_some() {
                 tracing::info!("cluster {} responds again", self.name);
@@ -232,7 +236,7 @@ impl Watched {
             if brokers.is_empty()
                 && let Some(report) = self.latest().report
             {
-                brokers.clone_from(&report.brokers);
+                brokers.clone_from(&report.survey.brokers);
             }
             if brokers.is_empty() {
                 self.round_ended.notified().await;

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kt_ops::Names;
-use kt_ops::lag::{PerGroup, Policy};
+use kt_ops::lag_policy::{PerGroup, Policy};
 
 use crate::args::kind::OptionKind;
 use crate::args::names;

@@ -6,7 +6,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use kt_client::admin::Admin;
-use kt_ops::journal::{Attempt, Draft, Journal, Origin};
+use kt_ops::journal::{Attempt, Draft, Journal};
+use kt_ops::origin::Origin;
 use kt_ops::plan::{Change, Gate, Resource};
 use parking_lot::Mutex;
 

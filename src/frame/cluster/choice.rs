@@ -19,7 +19,7 @@ use kt_client::probe::Servers;
 use kt_client::props::Properties;
 use kt_client::reach::{Observer, OnOtherCluster};
 use kt_client::{ApiError, Bootstrap, ConnectConfig, config_def, java_class, request_log};
-use kt_ops::journal::Origin;
+use kt_ops::origin::Origin;
 use kt_ops::plan::Gate;
 
 /// The server that `kt TOOL` connects to by default.

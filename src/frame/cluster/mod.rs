@@ -195,7 +195,7 @@ impl ServerArgs {
     }
 
     /// Takes the place of a journal's entry, unless the command line names a cluster.
-    pub fn default_to(&mut self, origin: &kt_ops::journal::Origin) {
+    pub fn default_to(&mut self, origin: &kt_ops::origin::Origin) {
         if !self.is_given() {
             self.context.clone_from(&origin.context);
             // Workers and registries are no brokers.

@@ -2,7 +2,8 @@
 
 use kt_client::props::Properties;
 use kt_client::{config_def, request_log};
-use kt_ops::connect::secrets::{HIDDEN, hide_embedded};
+use kt_ops::connect::secrets::hide_embedded;
+use kt_ops::words::HIDDEN;
 
 use crate::args::argv::client_secret_at;
 

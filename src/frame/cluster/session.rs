@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use kt_client::ConnectConfig;
 use kt_client::admin::Admin;
-use kt_ops::journal::Origin;
+use kt_ops::origin::Origin;
 use kt_ops::plan::{Gate, Outcome, Reviewer};
 use parking_lot::Mutex;
 

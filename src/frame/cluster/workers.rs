@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use kt_client::admin::Admin;
 use kt_client::rest;
+use kt_ops::apply::stages::Stage;
 use kt_ops::connect::{self, PREFIX, Step, URL, Workers};
-use kt_ops::journal::Origin;
-use kt_ops::plan::stages::Stage;
+use kt_ops::origin::Origin;
 use kt_ops::plan::{Gate, Outcome};
 
 use super::contexts_file::{Context, Contexts};

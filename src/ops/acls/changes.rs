@@ -8,6 +8,7 @@
 
 use std::collections::BTreeSet;
 
+use crate::visibility::all_acls;
 use kt_client::ApiError;
 use kt_client::admin::{
     AccessControlEntry, AclBinding, AclBindingFilter, AclOperation, AclPermission, AclResourceType, Admin, Items,
@@ -100,16 +101,6 @@ fn exact_acl(filter: &AclBindingFilter) -> Option<AclBinding> {
         && entry.operation != AclOperation::Any
         && entry.permission != AclPermission::Any;
     is_exact.then_some(AclBinding { pattern, entry })
-}
-
-/// Lists all ACLs of a cluster.
-///
-/// # Errors
-/// The cluster does not describe them.
-#[boxed]
-pub async fn all_acls(admin: &Admin) -> Result<BTreeSet<AclBinding>, ApiError> {
-    let acls = admin.describe_acls(&AclBindingFilter::default()).await?;
-    Ok(acls.into_iter().collect())
 }
 
 /// Like [`all_acls`], but a cluster without an authorizer has no ACLs instead of an error.

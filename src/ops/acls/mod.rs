@@ -17,7 +17,8 @@ use kt_formats::boxed;
 use self::changes::{AddAcls, RemoveAcls};
 use self::rules::{Entries, Rules};
 pub use self::wording::{entry_in_words, resource_in_words, type_in_words};
-use crate::operations::{Command, Error, Front, Operation, Warning};
+use crate::command::Command;
+use crate::operations::{Error, Front, Operation, Warning};
 use crate::plan::{self, Plan, Plans};
 
 #[derive(Clone, Debug)]

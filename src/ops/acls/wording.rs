@@ -3,7 +3,7 @@
 use kt_client::admin::{AccessControlEntry, AclPermission, AclResourceType, PatternType, ResourcePattern};
 
 use super::rules::Rules;
-use crate::operations::Command;
+use crate::command::Command;
 
 /// `transactional id`
 pub fn type_in_words(resource_type: AclResourceType) -> String {

@@ -15,12 +15,12 @@ use serde_json::{Map, Value, json};
 
 use super::desired_state::QUOTAS;
 use super::{Scope, empty_if_unsupported};
-use crate::acls::changes::all_acls;
 use crate::plan::Resource;
 use crate::plan::quotas::all_quotas;
 use crate::plan::scram::all_credentials;
 use crate::reassign::throttles;
 use crate::topics::changes::{Definition, visible_definitions};
+use crate::visibility::all_acls;
 
 const STRIMZI: &str = "kafka.strimzi.io/v1";
 const JIKKOU: &str = "kafka.jikkou.io/v1";

@@ -19,6 +19,7 @@ pub mod harms;
 pub mod saved;
 #[cfg(feature = "schemas")]
 pub mod schemas;
+pub mod stages;
 pub mod state_topics;
 pub mod work;
 

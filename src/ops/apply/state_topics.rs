@@ -9,8 +9,8 @@ use kt_client::ApiError;
 use kt_client::admin::{Admin, Ahead, IsolationLevel, ListGroupsOptions};
 use kt_formats::TopicPartition;
 
-use crate::lag::Visibility;
 use crate::topics::changes::definitions;
+use crate::visibility::Visibility;
 
 const CONNECT: &str = "Kafka Connect";
 const STREAMS: &str = "a Kafka Streams application";
@@ -120,7 +120,7 @@ async fn check_first_keys(admin: &Admin, partition_counts: &BTreeMap<&str, usize
     }
 
     // A short timeout keeps a broker that is down from delaying the command.
-    let admin = admin.with_timeout(admin.timeout().min(crate::health::answer_limit(admin)));
+    let admin = admin.with_timeout(admin.timeout().min(crate::liveness::answer_limit(admin)));
     let mut has_connect_keys = BTreeMap::new();
     for (partition, first) in admin.look_ahead(&start_offsets, IsolationLevel::ReadUncommitted).await {
         if let Ok(Ahead::Record { key, .. }) = first {

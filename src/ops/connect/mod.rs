@@ -16,6 +16,7 @@ pub mod drift;
 mod liveness;
 pub mod offsets;
 pub mod plugins;
+pub mod rows;
 pub mod secrets;
 pub mod status;
 mod step;

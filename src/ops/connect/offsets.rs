@@ -3,8 +3,9 @@
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::secrets::{HIDDEN, hide_embedded};
+use super::secrets::hide_embedded;
 use super::{Error, Workers, if_found, path};
+use crate::words::HIDDEN;
 
 /// The offset of one partition. Both fields are JSON objects. For a sink connector, they have the Kafka topic,
 /// partition and offset. For a source connector, the plugin defines them.

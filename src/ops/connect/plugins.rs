@@ -1,11 +1,12 @@
 //! Lists the workers' plugins and their settings, and has plugins validate a connector's config.
 
+use crate::words::HIDDEN;
 use kt_client::rest::segment;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::definition::CLASS;
-use super::secrets::{HIDDEN, Secrets};
+use super::secrets::Secrets;
 use super::{Config, Error, ErrorKind, Workers};
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize)]

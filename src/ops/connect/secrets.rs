@@ -10,9 +10,7 @@ use fancy_regex::Regex;
 use kt_client::config_def;
 
 use super::Config;
-
-/// Shown in place of a secret (Kafka: `Password.HIDDEN`).
-pub const HIDDEN: &str = "[hidden]";
+use crate::words::HIDDEN;
 
 /// A key that contains one of these words is secret, unless its last word is in [`HARMLESS_LAST_WORDS`].
 const SECRET_WORDS: [&str; 7] = [

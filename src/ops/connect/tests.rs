@@ -11,7 +11,8 @@ use serde_json::{Value, json};
 use super::undo::Undo;
 use super::workers::Transport;
 use super::*;
-use crate::journal::{Draft, Journal, Origin};
+use crate::journal::{Draft, Journal};
+use crate::origin::Origin;
 use crate::plan::{Edit, Gate};
 
 type Response = Result<(u16, String), NoAnswer>;

@@ -136,8 +136,11 @@ impl Comparison {
     fn both<T>(&mut self, clusters: &[Cluster; 2], what: &str, results: [Result<T, ApiError>; 2]) -> Option<[T; 2]> {
         for (cluster, result) in clusters.iter().zip(&results) {
             if let Err(e) = result {
-                self.unknown
-                    .push(format!("{}: cannot read {what}: {}", cluster.name, crate::lag::why(e)));
+                self.unknown.push(format!(
+                    "{}: cannot read {what}: {}",
+                    cluster.name,
+                    crate::survey::why(e)
+                ));
             }
         }
 

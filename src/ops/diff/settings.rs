@@ -8,10 +8,10 @@ use kt_client::admin::{Admin, ConfigEntry, ResourceType};
 use kt_formats::wire::ErrorCode;
 
 use super::{Kind, Settings, distinct};
-use crate::acls::changes::all_acls;
 use crate::configs::{configs, setting};
 use crate::plan::Resource;
 use crate::plan::quotas::all_quotas;
+use crate::visibility::all_acls;
 
 /// One kind of settings, which is read from both clusters and compared by itself.
 pub struct Part {

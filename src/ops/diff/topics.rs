@@ -3,16 +3,16 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
+use crate::configs::{TOPICS_AT_ONCE, configs};
+use crate::reassign::throttles;
+use crate::topics::changes::{Definition, visible_definitions};
+use crate::visible::Visible;
+use crate::{Names, survey, visibility};
 use kt_client::ApiError;
 use kt_client::admin::{Admin, ConfigEntry, ConfigSource, ResourceType};
 use kt_formats::check::Truth;
 
 use super::{Cluster, Comparison, Kind, Settings, distinct};
-use crate::configs::{TOPICS_AT_ONCE, configs};
-use crate::reassign::throttles;
-use crate::topics::changes::{Definition, visible_definitions};
-use crate::visible::Visible;
-use crate::{Names, lag};
 
 #[non_exhaustive]
 pub enum Topics {
@@ -44,7 +44,7 @@ impl Topics {
             return Ok((names.clone(), Truth::Yes));
         }
 
-        let cluster = lag::metadata(admin).await?;
+        let cluster = survey::metadata(admin).await?;
         let brokers: Vec<_> = cluster.brokers.iter().map(|broker| broker.id).collect();
         let names: BTreeSet<_> = cluster
             .topics
@@ -54,7 +54,7 @@ impl Topics {
             .collect();
 
         let is_complete =
-            lag::sees_topics_on(admin, &brokers, |name| self.contains(name) && !names.contains(name)).await;
+            visibility::sees_topics_on(admin, &brokers, |name| self.contains(name) && !names.contains(name)).await;
         Ok((names, is_complete))
     }
 }

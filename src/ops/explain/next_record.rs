@@ -6,15 +6,15 @@
 
 use std::collections::BTreeMap;
 
+use crate::findings::group::{Evidence, Next, OtherCause, Progress};
+use crate::lag::Report;
+use crate::status::transactions::{Blocker, blockers};
+use crate::survey;
 use kt_client::ApiError;
 use kt_client::admin::{Admin, Ahead, IsolationLevel, Items, OffsetSpec};
 use kt_client::consumer::is_corrupt;
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
-
-use crate::findings::group::{Evidence, Next, OtherCause, Progress};
-use crate::lag::{self, Report};
-use crate::status::transactions::{Blocker, blockers};
 
 /// Sets `Progress::next` for each partition in which the group stands still. A lookup that fails is added to the
 /// observation's `failed_checks`.
@@ -46,7 +46,7 @@ pub(super) async fn look_ahead(admin: &Admin, report: &Report, evidence: &mut Ev
             Err(e) => {
                 evidence.observation.failed_checks.push(format!(
                     "cannot check for open transactions in {partition}: {}",
-                    lag::why(&e)
+                    survey::why(&e)
                 ));
                 continue;
             }
@@ -133,7 +133,7 @@ fn fetch_failures(fetches: &Items<TopicPartition, Ahead>) -> Vec<OtherCause> {
         match outcome {
             // These errors are reported as findings of their own.
             Err(e) if is_corrupt(e) || e.code == ErrorCode::OFFSET_OUT_OF_RANGE => {}
-            Err(e) => by_reason.entry(lag::why(e)).or_default().push(partition.clone()),
+            Err(e) => by_reason.entry(survey::why(e)).or_default().push(partition.clone()),
             Ok(_) => {}
         }
     }

@@ -8,12 +8,6 @@
 
 use std::time::Duration;
 
-use kt_client::admin::Admin;
-use kt_client::{ApiError, ConnectConfig};
-use kt_formats::TopicPartition;
-
-use super::membership::Poller;
-use super::{Cause, DEFAULT_OBSERVATION, Explanation, next_record, surroundings};
 use crate::findings::group::other_causes::{
     add_cluster_faults, large_metadata, missing_topics, node_faults, unchecked_writes,
 };
@@ -24,6 +18,13 @@ use crate::findings::group::{
 use crate::findings::{Id, Ignored, Snapshot, coordinator_fault};
 use crate::lag::{self, Group, Report, Tracker};
 use crate::status::{self, Status};
+use crate::survey;
+use kt_client::admin::Admin;
+use kt_client::{ApiError, ConnectConfig};
+use kt_formats::TopicPartition;
+
+use super::membership::Poller;
+use super::{Cause, DEFAULT_OBSERVATION, Explanation, next_record, surroundings};
 
 /// Enough commits to see a consumer fall back from the same offset twice.
 const COMMIT_WINDOW: usize = 100;
@@ -201,7 +202,7 @@ impl<'a> Watcher<'a> {
                 evidence
                     .observation
                     .other_causes
-                    .push(OtherCause::NoStatus(lag::why(&e)));
+                    .push(OtherCause::NoStatus(survey::why(&e)));
                 return;
             }
         };
@@ -210,7 +211,7 @@ impl<'a> Watcher<'a> {
         let observation = &mut evidence.observation;
         observation
             .other_causes
-            .extend(unchecked_writes(&at_end, report.visibility, self.ignored));
+            .extend(unchecked_writes(&at_end, report.survey.visibility, self.ignored));
 
         if let Some(fault) = coordinator_fault(&at_end, self.name) {
             observation.coordinator_fault = Some(fault);
@@ -238,7 +239,7 @@ impl<'a> Watcher<'a> {
         let mut observation = Observation {
             duration_ms: after.time_ms - before.time_ms,
             has_explicit_duration: self.duration.is_some(),
-            failed_checks: after.gaps.clone(),
+            failed_checks: after.survey.gaps.clone(),
             coordinator_fault: coordinator_fault(cluster, self.name),
             ..Observation::default()
         };
@@ -274,13 +275,13 @@ impl<'a> Watcher<'a> {
             }
         }
 
-        for partition in after.topics.iter().flat_map(lag::Topic::topic_partitions) {
+        for partition in after.survey.topics.iter().flat_map(survey::Topic::topic_partitions) {
             if let Some(traffic) = traffic(before, after, &partition) {
                 observation.traffic.insert(partition, traffic);
             }
         }
 
-        if after.visibility.lacks_topics && group.members.is_empty() {
+        if after.survey.visibility.lacks_topics && group.members.is_empty() {
             let gap = "the group may have offsets in topics that this user is not allowed to describe";
             observation.failed_checks.push(gap.to_owned());
         }

@@ -21,8 +21,9 @@ use crate::findings::group::{
     Authorizer, CONSUMER_RATE, Evidence, Observation, OtherCause, PRODUCER_RATE, Quota, is_low,
 };
 use crate::findings::refusals;
-use crate::lag::{Group, Report, offsets_partition};
+use crate::lag::{Group, Report};
 use crate::plan::quotas::all_quotas;
+use crate::records::commit_log::partition_of;
 use crate::status::Status;
 use crate::status::transactions::blockers;
 
@@ -72,11 +73,11 @@ async fn denies_by_default(admin: &Admin, broker: i32) -> bool {
 
 /// Reads from the brokers' JMX metrics which requests they have refused recently. Finds nothing without a JMX port.
 pub(super) async fn refused_requests(props: &Properties, report: &Report) -> Vec<OtherCause> {
-    let loads = broker_load::read(props, &report.brokers, None).await;
+    let loads = broker_load::read(props, &report.survey.brokers, None).await;
 
     // If kt's own reads have been refused, the metrics of refused reads may count only those. That is possible if
     // topics are hidden from kt, or if it had to sample the commits because it cannot read `__consumer_offsets`.
-    let kt_may_be_refused = report.visibility.lacks_topics || report.is_sampled;
+    let kt_may_be_refused = report.survey.visibility.lacks_topics || report.is_sampled;
     let includes_reads = !kt_may_be_refused;
     let recent = refusals::recent(&loads, includes_reads);
     let mut causes: Vec<_> = recent.into_iter().map(OtherCause::RefusedRequests).collect();
@@ -122,7 +123,7 @@ pub(super) async fn add_pending_offsets(admin: &Admin, evidence: &mut Evidence<'
 /// their transactions are normally short.
 pub(super) async fn pending_transaction(admin: &Admin, cluster: &Status, group: &str) -> Option<String> {
     let topic = cluster.evidence.topics.get(GROUP_METADATA)?;
-    let partition = TopicPartition::new(GROUP_METADATA, offsets_partition(group, topic.partitions));
+    let partition = TopicPartition::new(GROUP_METADATA, partition_of(group, topic.partitions));
 
     let (_, oldest) = blockers(admin, &[partition]).await.pop_first()?;
     oldest.transactional_id

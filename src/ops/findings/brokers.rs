@@ -13,7 +13,7 @@ use super::{Finding, Id, Snapshot, Subjects};
 use crate::broker_load::BrokerLoad;
 use crate::connect::status::Connector;
 use crate::connect::verdict::{self, Obstacle};
-use crate::health::Quorum;
+use crate::liveness::Quorum;
 use crate::status::Status;
 use crate::status::report::{connectors, disk_text, is_harmless};
 use crate::words::{count, shell_word};

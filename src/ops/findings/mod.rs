@@ -31,8 +31,9 @@ use serde_json::{Value, json};
 
 use crate::Names;
 use crate::broker_load::BrokerLoad;
-use crate::lag::{Group, Report, Visibility};
+use crate::lag::{Group, Report};
 use crate::status::Status;
+use crate::visibility::Visibility;
 
 /// The evidence that the rules work on.
 #[derive(Clone, Copy, Debug)]
@@ -65,7 +66,7 @@ impl<'a> Snapshot<'a> {
         Snapshot {
             groups: &report.groups,
             now_ms: report.time_ms,
-            visibility: report.visibility,
+            visibility: report.survey.visibility,
             lacks_commit_history: report.is_sampled,
             ..self
         }

@@ -12,7 +12,7 @@ use kt_formats::topic_name::{GROUP_METADATA, TRANSACTION_STATE};
 
 use super::group::{Cause, create_offsets_topic};
 use super::{Finding, Id, Ignored, Subjects};
-use crate::lag::offsets_partition;
+use crate::records::commit_log::partition_of;
 use crate::status::Status;
 use crate::status::evidence::TopicFacts;
 use crate::words::{argument, count};
@@ -52,7 +52,7 @@ pub(crate) fn coordinator_fault(status: &Status, group: &str) -> Option<Cause> {
         });
     };
 
-    let partition = TopicPartition::new(GROUP_METADATA, offsets_partition(group, topic.partitions));
+    let partition = TopicPartition::new(GROUP_METADATA, partition_of(group, topic.partitions));
     let degraded = evidence
         .degraded
         .iter()

@@ -5,9 +5,11 @@ use std::sync::Arc;
 use kt_client::admin::NodeInfo;
 
 use super::*;
-use crate::lag::{Commit, Generation, Member, PartitionLag, Verdict};
+use crate::lag::{Commit, PartitionLag, Verdict};
+use crate::records::commit_log::Generation;
 use crate::status::evidence::{Degraded, TopicFacts};
 use crate::status::report::unchecked;
+use crate::survey::Member;
 
 const NOW_MS: i64 = 10_000_000;
 

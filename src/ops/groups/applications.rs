@@ -5,13 +5,13 @@
 
 use std::collections::BTreeSet;
 
+use crate::records::ends::Extents;
+use crate::survey::{self, GroupOffset, Member, Survey, SurveyedGroup};
 use kt_client::admin::{Admin, GroupOffsets, OffsetAndMetadata};
 use kt_formats::{TopicPartition, boxed};
 use kt_java::perf_clients;
 
 use super::TEST_MARK;
-use crate::lag::{self, Group, Member, PartitionLag, Report};
-use crate::records::ends::Extents;
 
 /// The `client.rack` of a test's members. No broker has it, so it changes neither assignments nor fetches.
 pub const MEMBER_MARK: &str = "kt-perf-test";
@@ -19,19 +19,19 @@ pub const MEMBER_MARK: &str = "kt-perf-test";
 /// The groups of applications, and the offsets of the topics.
 #[derive(Debug)]
 pub struct Applications {
-    pub groups: Vec<Group>,
-    report: Report,
+    pub groups: Vec<SurveyedGroup>,
+    survey: Survey,
 }
 
 impl Applications {
     /// Looks among all groups, or `only` at one. Returns `None` if the groups cannot be listed.
     #[boxed]
     pub async fn find(admin: &Admin, topics: &[String], only: Option<&str>) -> Option<Self> {
-        let mut report = lag::of_topics(admin, BTreeSet::from_iter(topics.iter().cloned()))
+        let mut survey = survey::of_topics(admin, BTreeSet::from_iter(topics.iter().cloned()))
             .await
             .ok()?;
 
-        let mut groups = std::mem::take(&mut report.groups);
+        let mut groups = std::mem::take(&mut survey.groups);
         groups.retain(|group| only.is_none_or(|name| group.name == name));
         groups.retain(|group| !group.partitions.is_empty() && !is_named_like_a_test(&group.name));
         groups.retain(|group| group.members.is_empty() || has_foreign_members(group));
@@ -46,18 +46,18 @@ impl Applications {
             }
         }
 
-        Some(Self { groups, report })
+        Some(Self { groups, survey })
     }
 
     /// The first group that has consumed anything, or has had a member.
-    pub fn first_used(&self) -> Option<&Group> {
-        self.groups.iter().find(|group| !is_unused(group, &self.report))
+    pub fn first_used(&self) -> Option<&SurveyedGroup> {
+        self.groups.iter().find(|group| !is_unused(group, &self.survey))
     }
 
     /// The offsets that a group has not read yet.
-    pub fn unread(&self, group: &Group) -> Extents {
+    pub fn unread(&self, group: &SurveyedGroup) -> Extents {
         let unread = group.partitions.iter().filter_map(|row| {
-            let partition = self.report.partition(&row.partition)?;
+            let partition = self.survey.partition(&row.partition)?;
             let offsets = partition.start?.max(row.offset)..partition.end?;
 
             (!offsets.is_empty()).then(|| (row.partition.clone(), offsets))
@@ -75,16 +75,16 @@ pub fn is_id_of_test(client_id: &str) -> bool {
     perf_clients::ALL.iter().any(|id| client_id.starts_with(id))
 }
 
-fn has_foreign_members(group: &Group) -> bool {
+fn has_foreign_members(group: &SurveyedGroup) -> bool {
     let is_test = |member: &Member| is_id_of_test(&member.client_id) || member.rack.as_deref() == Some(MEMBER_MARK);
 
     !group.members.iter().all(is_test)
 }
 
 /// Whether no consumer has ever joined the group, and none has committed progress without joining.
-fn is_unused(group: &Group, report: &Report) -> bool {
+fn is_unused(group: &SurveyedGroup, survey: &Survey) -> bool {
     let is_at_start =
-        |row: &PartitionLag| report.partition(&row.partition).and_then(|found| found.start) == Some(row.offset);
+        |row: &GroupOffset| survey.partition(&row.partition).and_then(|found| found.start) == Some(row.offset);
 
     group.protocol_type.is_empty() && group.members.is_empty() && group.partitions.iter().all(is_at_start)
 }

@@ -13,11 +13,12 @@ use kt_java::output::Output;
 use super::changes::{DeleteGroup, DeletePartlyVisibleGroup};
 use super::overwriting::{self, Suspects};
 use super::{Groups, internal_topics, wait_until_inactive};
+use crate::command::Command;
 use crate::groups::{self, Kind};
-use crate::lag::Visibility;
-use crate::operations::{Command, Error, Front, Operation, Warning};
+use crate::operations::{Error, Front, Operation, Warning};
 use crate::plan::all_or_none::{IsExpected, not_attempted};
 use crate::plan::{Gate, Occasion, Plan, Plans};
+use crate::visibility::Visibility;
 
 #[derive(Clone, Debug)]
 pub struct DeleteGroups {

@@ -13,8 +13,9 @@ use super::changes::{self as changes, DeleteShareOffsets};
 use super::overwriting::{self, Suspects};
 use super::reset::committed_inputs;
 use super::{Topics, partitions, wait_until_inactive};
+use crate::command::Command;
 use crate::groups::{self, Kind};
-use crate::operations::{Command, Error, Front, Operation};
+use crate::operations::{Error, Front, Operation};
 use crate::plan::{self, Edit, Plan, Plans};
 
 #[derive(Clone, Debug)]

@@ -15,6 +15,7 @@ pub mod readers;
 mod requests;
 pub mod reset;
 mod selection;
+pub mod standalone;
 mod wait;
 
 use std::collections::HashMap;
@@ -24,7 +25,7 @@ use kt_client::admin::{Admin, GroupListing, GroupState, GroupType, Items, ListGr
 use kt_formats::wire::ErrorCode;
 use kt_formats::{TopicPartition, boxed};
 
-use crate::operations::Command;
+use crate::command::Command;
 
 pub use self::delete::{DeleteGroups, DeletedGroup, GroupDeletion};
 pub use self::delete_offsets::{DeleteOffsets, DeletedOffsets, NamedPartitions, OffsetDeletion};

@@ -13,8 +13,8 @@ use kt_formats::{TopicPartition, boxed};
 use tokio::time::{Instant, sleep};
 
 use crate::groups::Committed;
+use crate::groups::standalone::{self, IsChanged, Until};
 use crate::harm::{Harm, HarmId};
-use crate::lag::standalone::{self, IsChanged, Until};
 use crate::operations::{Error, Front, Progress, Warning};
 use crate::plan::Gate;
 

@@ -9,7 +9,8 @@ use kt_formats::{TopicPartition, boxed};
 use kt_java::hash::hash_map_order;
 
 use super::Lookups;
-use crate::operations::{Command, Error};
+use crate::command::Command;
+use crate::operations::Error;
 
 /// The topics whose offsets change.
 #[derive(Clone, Debug)]

@@ -11,10 +11,11 @@ use kt_java::hash::hash_map_order;
 use kt_java::regex::JavaRegex;
 
 use super::kinds::{KINDS, find_kinds, kind_of};
+use crate::command::Command;
 use crate::groups::{self, Kind};
-use crate::lag::Visibility;
-use crate::operations::{Command, Error, Front, Warning};
+use crate::operations::{Error, Front, Warning};
 use crate::topics::{PATTERN_CHARACTERS, Term};
+use crate::visibility::Visibility;
 
 #[derive(Clone, Debug)]
 pub enum Groups {

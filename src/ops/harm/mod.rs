@@ -15,8 +15,8 @@ use std::fmt;
 use std::sync::Arc;
 
 pub use self::ids::HarmId;
-use crate::journal::Origin;
-use crate::operations::Command;
+use crate::command::Command;
+use crate::origin::Origin;
 
 /// A wrong result, or a loss that nobody has asked for.
 #[must_use = "pass it to Consent::permit"]

@@ -24,6 +24,7 @@ use std::path::{Path, PathBuf};
 use serde::{Deserialize, Serialize};
 
 use crate::identity::Identity;
+use crate::origin::Origin;
 use crate::plan::{Edit, Resource, undo};
 pub use attempts::Attempt;
 pub use draft::Draft;
@@ -42,23 +43,6 @@ const MAX_COUNTED_BYTES: u64 = MAX_BYTES / 4;
 #[derive(Clone, Debug)]
 pub struct Journal {
     dir: PathBuf,
-}
-
-/// The command that made an entry, and the cluster that it changed. Other options are not stored: they may be secrets.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct Origin {
-    /// The name of the command, such as `configs alter`.
-    pub command: String,
-    /// `None` for a schema registry.
-    pub cluster_id: Option<String>,
-    /// The servers, or the URL of a schema registry.
-    pub servers: String,
-    pub context: Option<String>,
-    /// The file with the client's properties.
-    pub command_config: Option<PathBuf>,
-    /// The entry that this entry undoes.
-    pub undoes: Option<u64>,
 }
 
 /// One line of an entry's file. A `Start` is followed by pairs of `Step` and `Answer`, and later by any `Mark`s.

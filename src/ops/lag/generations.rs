@@ -6,22 +6,12 @@
 
 use std::collections::HashMap;
 
-use super::Generation;
+use crate::records::commit_log::{Generation, MemberChange};
 
 const MAX_GENERATIONS: usize = 32;
 
 /// The members of an application start, or stop, within this time of each other.
 const WAVE_MS: i64 = 10_000;
-
-/// A record about one member in the consumer protocol (KIP-848), which has no generations of its own.
-#[derive(Clone, Debug)]
-pub struct MemberChange {
-    pub time_ms: i64,
-    pub member_id: String,
-    pub topics: Vec<String>,
-    /// `None` if the member has left.
-    pub max_poll_interval_ms: Option<i64>,
-}
 
 /// The recent rebalances of one group.
 #[derive(Debug, Default)]

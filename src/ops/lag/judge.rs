@@ -17,7 +17,8 @@ use kt_formats::check::Truth;
 use kt_formats::check::caught_up::{PartitionFacts, UnknownPosition};
 
 use super::history::{Ends, Unread};
-use super::{Cause, Commit, Group, PartitionLag, Policy, Rules, Verdict, trend};
+use super::{Cause, Commit, Group, PartitionLag, Rules, Verdict, trend};
+use crate::lag_policy::Policy;
 
 /// How long a group with members may go without a commit before it can count as stopped. Without this allowance, a few
 /// commits in quick succession would make Burrow's rules take any pause for a stop.

@@ -7,64 +7,24 @@
 
 use std::sync::Arc;
 
-use kt_client::ApiError;
-use kt_client::admin::NodeInfo;
 use kt_formats::TopicPartition;
 use kt_formats::check::Truth;
 
-use super::{Cause, Commit, Findings, Verdict, Visibility};
+use super::{Cause, Commit, Findings, Verdict};
 use crate::findings::{Id, state_of_group};
-
-/// Stands for the offset where there is none, as in Kafka's protocol.
-pub(super) const NOT_COMMITTED: i64 = -1;
-/// The protocol type of share groups.
-pub(super) const SHARE: &str = "share";
+use crate::survey::{Member, NOT_COMMITTED, Partition, SHARE, Survey, Topic};
 
 #[derive(Clone, Debug, Default)]
 pub struct Report {
     pub time_ms: i64,
-    pub cluster_id: Option<String>,
-    pub controller: Option<i32>,
-    pub brokers: Vec<NodeInfo>,
-    /// Sorted by name.
-    pub topics: Vec<Topic>,
+    /// The brokers, the topics, and what could not be read. Its groups have become those of the report.
+    pub survey: Survey,
     /// Sorted by name.
     pub groups: Vec<Group>,
     /// Whether the commits are samples, because `__consumer_offsets` cannot be read.
     pub is_sampled: bool,
-    /// One sentence for each part of the report that could not be read.
-    pub gaps: Vec<String>,
-    /// The error behind the first gap that is not caused by a missing permission.
-    pub failure: Option<ApiError>,
-    pub visibility: Visibility,
     /// Whether another round is needed to tell if a lagging group advances.
     pub needs_sample: bool,
-}
-
-#[derive(Clone, Debug)]
-pub struct Topic {
-    pub name: Arc<str>,
-    /// Indexed by partition number.
-    pub partitions: Vec<Partition>,
-}
-
-#[derive(Clone, Copy, Debug, Default)]
-pub struct Partition {
-    pub leader: Option<i32>,
-    pub is_led_by_preferred: bool,
-    pub replicas: usize,
-    pub in_sync: usize,
-    pub start: Option<i64>,
-    pub end: Option<i64>,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Member {
-    pub host: String,
-    pub client_id: String,
-    pub rack: Option<String>,
-    /// Sorted.
-    pub assignment: Vec<TopicPartition>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -99,36 +59,26 @@ pub struct PartitionLag {
 }
 
 impl Report {
+    /// A report without lags and verdicts.
+    pub fn of(mut survey: Survey) -> Self {
+        Self {
+            groups: survey.groups.drain(..).map(Group::from).collect(),
+            survey,
+            ..Self::default()
+        }
+    }
+
     pub fn topic(&self, name: &str) -> Option<&Topic> {
-        self.topics
-            .binary_search_by(|topic| (*topic.name).cmp(name))
-            .ok()
-            .map(|index| &self.topics[index])
+        self.survey.topic(name)
     }
 
     pub fn partition(&self, tp: &TopicPartition) -> Option<&Partition> {
-        self.topic(&tp.topic)?
-            .partitions
-            .get(usize::try_from(tp.partition).ok()?)
-    }
-
-    pub(super) fn add_gap(&mut self, gap: String, cause: &ApiError) {
-        self.gaps.push(gap);
-        if !cause.is_authorization() {
-            self.failure.get_or_insert_with(|| cause.clone());
-        }
+        self.survey.partition(tp)
     }
 
     /// Whether no group is missing from the report, and every group was described.
     pub fn knows_all_groups(&self) -> bool {
-        !self.visibility.lacks_groups && self.failure.is_none() && self.groups.iter().all(Group::was_described)
-    }
-
-    pub(super) fn partition_mut(&mut self, tp: &TopicPartition) -> Option<&mut Partition> {
-        let topic = self.topics.binary_search_by(|topic| topic.name.cmp(&tp.topic)).ok()?;
-        self.topics[topic]
-            .partitions
-            .get_mut(usize::try_from(tp.partition).ok()?)
+        self.survey.knows_all_groups() && self.groups.iter().all(Group::was_described)
     }
 
     pub fn group(&self, name: &str) -> Option<&Group> {
@@ -158,45 +108,7 @@ impl Report {
             let gained = topic.offsets_gained_since(earlier.topic(&topic.name)?)?;
             Some(gained as f64 * 1000.0 / span_ms as f64)
         };
-        self.topics.iter().map(rate).collect()
-    }
-}
-
-impl Topic {
-    pub(crate) fn topic_partitions(&self) -> impl Iterator<Item = TopicPartition> {
-        let numbers = (0..).take(self.partitions.len());
-        numbers.map(|number| TopicPartition::new(self.name.clone(), number))
-    }
-
-    /// How far the end offsets have advanced in total. `None` if any of them is unknown.
-    fn offsets_gained_since(&self, earlier: &Self) -> Option<i64> {
-        let mut gained = 0;
-        for (now, then) in self.partitions.iter().zip(&earlier.partitions) {
-            gained += (now.end? - then.end?).max(0);
-        }
-        Some(gained)
-    }
-
-    /// How many offsets its logs span. Compaction and transactions leave fewer records.
-    pub fn offsets(&self) -> Option<i64> {
-        self.partitions
-            .iter()
-            .map(|partition| Some(partition.end? - partition.start?))
-            .sum()
-    }
-
-    pub fn offline(&self) -> usize {
-        self.partitions
-            .iter()
-            .filter(|partition| partition.leader.is_none())
-            .count()
-    }
-
-    pub fn under_replicated(&self) -> usize {
-        self.partitions
-            .iter()
-            .filter(|partition| partition.leader.is_some() && partition.in_sync < partition.replicas)
-            .count()
+        self.survey.topics.iter().map(rate).collect()
     }
 }
 

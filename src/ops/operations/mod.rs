@@ -12,15 +12,14 @@
 //! explain, and because a script prints them between its requests. [`preview`] collects them for a front that shows a
 //! whole plan at once.
 
-mod command;
 mod error;
 mod warning;
 
 use kt_client::admin::Admin;
 
-pub use self::command::Command;
 pub use self::error::Error;
 pub use self::warning::Warning;
+use crate::command::Command;
 use crate::groups::ActiveGroup;
 use crate::harm::Consent;
 use crate::plan::Plans;

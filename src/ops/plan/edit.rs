@@ -12,8 +12,8 @@ use kt_formats::wire::ErrorCode;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::connect::secrets::HIDDEN;
 use crate::groups::Kind;
+use crate::words::HIDDEN;
 
 /// The smallest part of a cluster that can change by itself.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]

@@ -13,7 +13,7 @@ use indexmap::IndexSet;
 use kt_client::admin::Admin;
 use kt_formats::boxed;
 
-use super::{Change, Edit, Outcome, Plan, stages, stale};
+use super::{Change, Edit, Outcome, Plan, has_failed, stale};
 use crate::identity::Identity;
 
 #[derive(Debug, Default)]
@@ -175,7 +175,7 @@ impl Plans {
         let is_dry_run = false;
         for plan in &self.0 {
             outcomes.extend(plan.run(admin, is_dry_run).await);
-            if stages::has_failed(&outcomes) {
+            if has_failed(&outcomes) {
                 break;
             }
         }

@@ -48,7 +48,6 @@ pub(crate) mod propagation;
 pub mod quotas;
 mod review;
 pub mod scram;
-pub mod stages;
 pub mod stale;
 pub mod undo;
 pub mod wording;
@@ -327,6 +326,10 @@ impl<C: Change> Plan<C> {
 pub async fn apply<C: Change>(admin: &Admin, change: C) -> Result<C::Done, ApiError> {
     let done = Plan::of([change]).execute(admin).await.pop();
     done.unwrap_or_else(|| Err(ApiError::kafka("The response had no result")))
+}
+
+pub fn has_failed(outcomes: &[Outcome]) -> bool {
+    outcomes.iter().any(|outcome| outcome.error.is_some())
 }
 
 /// Whether the error is a timeout or a disconnect, rather than a response.

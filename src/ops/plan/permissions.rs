@@ -12,7 +12,7 @@ use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 
 use super::{Change, Edit, Resource, State};
-use crate::lag::allows;
+use crate::visibility::allows;
 
 /// If the permissions cannot be read in this time, nothing counts as forbidden.
 const READ_TIMEOUT: Duration = Duration::from_secs(5);

@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 
 use super::planner::Move;
 use super::survey::live_brokers;
-use crate::health::answer_limit;
+use crate::liveness::answer_limit;
 
 pub const CONFIG: &str = "cordoned.log.dirs";
 

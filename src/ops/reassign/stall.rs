@@ -21,7 +21,7 @@ use super::state::{ClusterState, Liveness};
 use super::survey::{self, Copied};
 use super::throttles::{FOLLOWER_RATE, LEADER_RATE};
 use crate::configs;
-use crate::health::answer_limit;
+use crate::liveness::answer_limit;
 use crate::words::size;
 
 const SAMPLE_INTERVAL: Duration = Duration::from_millis(1500);

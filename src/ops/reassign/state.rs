@@ -16,8 +16,8 @@ use kt_formats::{TopicPartition, boxed};
 use super::cordons::Cordons;
 use super::replicas::Placement;
 use super::survey::Disks;
-use crate::health::answer_limit;
 use crate::identity::{self, Identity};
+use crate::liveness::answer_limit;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct PartitionState {

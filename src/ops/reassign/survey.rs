@@ -16,7 +16,7 @@ use super::cordons::Cordons;
 use super::planner::Move;
 use super::replicas::{Assignment, Placement};
 use super::snapshot::{Broker, Partition, Snapshot, VERSION};
-use crate::health::answer_limit;
+use crate::liveness::answer_limit;
 use crate::words::count;
 
 /// How long a broker may take to list its replicas for a snapshot.
@@ -87,7 +87,7 @@ pub async fn hidden_on(admin: &Admin, brokers: &BTreeSet<i32>) -> Result<BTreeSe
 
     let mut topics: BTreeSet<_> = stored.map(|partition| partition.topic.to_string()).collect();
     topics.remove(kt_formats::topic_name::CLUSTER_METADATA);
-    crate::lag::hidden_topics(admin, &topics).await
+    crate::visibility::hidden_topics(admin, &topics).await
 }
 
 /// Takes a snapshot for the planner, without the cordons. A moving partition is recorded with its target replicas. The

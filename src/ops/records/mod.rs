@@ -37,6 +37,7 @@
 //! No record is skipped silently: each offset of a range is visited, is known to hold no visible record, or is reported
 //! in a [`Gap`] or an error.
 
+pub mod commit_log;
 pub mod committed;
 pub mod decode;
 pub mod ends;

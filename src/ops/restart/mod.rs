@@ -11,13 +11,12 @@ pub mod unregistration;
 use std::collections::BTreeSet;
 use std::fmt;
 
+use crate::{Names, identity, liveness, visibility};
 use kt_client::ApiError;
 use kt_client::admin::{Admin, DescribeClusterOptions};
 use kt_client::wording::list;
 use kt_formats::check::Truth;
 use kt_formats::{TopicPartition, boxed};
-
-use crate::{Names, health, identity, lag};
 
 /// What stopping the nodes would cause.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -136,7 +135,7 @@ pub async fn assess(admin: &Admin, stopping: &BTreeSet<i32>, ignored: &Ignored) 
     let cluster = admin.describe_cluster(DescribeClusterOptions::default()).await?;
     let listed_brokers: BTreeSet<i32> = cluster.nodes.iter().map(|node| node.id).collect();
     let mut responding = listed_brokers.clone();
-    for (node, _) in health::silent_brokers(admin, &cluster.nodes).await {
+    for (node, _) in liveness::silent_brokers(admin, &cluster.nodes).await {
         responding.remove(&node.id);
     }
 
@@ -165,7 +164,7 @@ pub async fn assess(admin: &Admin, stopping: &BTreeSet<i32>, ignored: &Ignored) 
     // The metadata omits topics that ACLs hide. The log directories of the stopping brokers reveal them.
     let running: Vec<i32> = stopping.intersection(&listed_brokers).copied().collect();
     let may_be_hidden = |topic: &str| is_checked(topic) && !listed_topics.contains(topic);
-    if let Truth::Unknown(why) = lag::sees_topics_on(admin, &running, may_be_hidden).await {
+    if let Truth::Unknown(why) = visibility::sees_topics_on(admin, &running, may_be_hidden).await {
         assessment.unknown.insert(why);
     }
 

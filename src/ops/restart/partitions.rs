@@ -116,7 +116,7 @@ pub async fn check(
 
 /// Returns `min.insync.replicas` from the described configs of a topic, or the reason why it is not known.
 fn min_isr_of(described: &Result<Vec<ConfigEntry>, ApiError>) -> Result<usize, String> {
-    let entries = described.as_ref().map_err(crate::lag::why)?;
+    let entries = described.as_ref().map_err(crate::survey::why)?;
 
     setting(entries, "min.insync.replicas")
         .and_then(|value| value.parse().ok())

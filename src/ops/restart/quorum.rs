@@ -20,7 +20,7 @@ enum Unknown {
     NoLeader,
     #[error("this release of Kafka does not report whether its controllers are in sync")]
     NoTimestamps,
-    #[error("cannot describe the controller quorum: {}", crate::lag::why(.0))]
+    #[error("cannot describe the controller quorum: {}", crate::survey::why(.0))]
     Request(#[from] ApiError),
 }
 

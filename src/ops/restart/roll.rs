@@ -17,8 +17,8 @@ use tokio::io::AsyncReadExt;
 use tokio::net::TcpStream;
 
 use super::Ignored;
-use crate::health::ANSWER_LIMIT;
 use crate::identity;
+use crate::liveness::ANSWER_LIMIT;
 use crate::plan::leaders::ElectLeaders;
 
 /// How often a `Witness` replaces its connection. Brokers and load balancers close idle connections, which must not be
@@ -256,7 +256,7 @@ impl Return {
     /// Why it is not back.
     #[boxed]
     pub async fn check(&mut self, admin: &Admin, ignored: &Ignored) -> Result<(), Absence> {
-        let to_absence = |e: ApiError| Absence::Silent(crate::lag::why(&e));
+        let to_absence = |e: ApiError| Absence::Silent(crate::survey::why(&e));
 
         if self.node.is_controller {
             let quorum = admin.describe_metadata_quorum().await.map_err(to_absence)?;

@@ -6,6 +6,9 @@
 
 use std::collections::BTreeSet;
 
+use crate::acls::changes::denied_names;
+use crate::configs::{self, min_isrs};
+use crate::visibility;
 use kt_client::ApiError;
 use kt_client::admin::{
     AclResourceType, Admin, ConfigEntry, ConfigSource, Items, ListTransactionsOptions, ResourceType, TransactionListing,
@@ -15,9 +18,6 @@ use kt_formats::topic_name::{self, GROUP_METADATA};
 use kt_formats::wire::ErrorCode;
 
 use super::{BROKER_CONFIGS, HANGING_MS, MIN_ISR, Status, TOPICS};
-use crate::acls::changes::denied_names;
-use crate::configs::{self, min_isrs};
-use crate::lag;
 
 /// Dynamic configurations that slow replication down, and that are easily left behind after a move.
 const THROTTLES: [&str; 3] = [
@@ -114,7 +114,7 @@ pub(super) async fn add_for_writes(admin: &Admin, status: &mut Status) -> Result
 }
 
 async fn may_describe_all_topics(admin: &Admin) -> Result<bool, ApiError> {
-    Ok(!lag::Visibility::of(admin).await?.lacks_topics)
+    Ok(!visibility::Visibility::of(admin).await?.lacks_topics)
 }
 
 /// Which topics the user may describe. Brokers omit the others from their metadata.
@@ -142,7 +142,7 @@ async fn visibility(admin: &Admin, status: &Status) -> Result<TopicVisibility, A
     }
     candidates.retain(|name| !status.evidence.topics.contains_key(name));
 
-    let hidden = lag::hidden_topics(admin, &candidates).await?;
+    let hidden = visibility::hidden_topics(admin, &candidates).await?;
     if !hidden.is_empty() {
         Ok(TopicVisibility::Hidden(hidden))
     } else if has_seen_disks || may_describe_all_topics(admin).await? {

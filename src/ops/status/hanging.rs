@@ -22,8 +22,8 @@ use tokio::sync::oneshot;
 use super::transactions::{Blocker, blockers_and_producers};
 use super::{HANGING_MS, Status, Timeouts};
 use crate::acls::changes::denied_names;
-use crate::health::lookups_at_once;
-use crate::lag::UNLIKELY_NAME;
+use crate::liveness::lookups_at_once;
+use crate::visibility::UNLIKELY_NAME;
 
 /// How many partitions are looked up together. This limits memory: each takes over a kilobyte while it is in flight.
 const PARTITIONS_AT_ONCE: usize = 2000;

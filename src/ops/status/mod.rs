@@ -20,10 +20,9 @@ pub(crate) mod transactions;
 
 use std::time::Duration;
 
-use crate::broker_load;
-use crate::health::{self, Quorum};
-use crate::lag;
+use crate::liveness::{self, Quorum};
 use crate::reassign::stall::WatchTime;
+use crate::{broker_load, lag, visibility};
 use disks::Disks;
 use evidence::Evidence;
 use futures_util::future::try_join3;
@@ -79,7 +78,7 @@ pub struct Status {
     /// The full details of all groups, which `groups` summarizes. Those whose lag is unknown come first, and then the
     /// others in the order of `groups`.
     pub lags: Vec<lag::Group>,
-    pub visibility: lag::Visibility,
+    pub visibility: visibility::Visibility,
     pub disks: Disks,
     /// Transactions that run for too long: by transactional id, or by producer and partition if no coordinator knows
     /// them.
@@ -167,7 +166,7 @@ impl Timeouts {
         let timeout = |on_fast_network: Duration| wait.unwrap_or(on_fast_network + to_connect);
 
         Timeouts {
-            ping: timeout(health::ANSWER_LIMIT),
+            ping: timeout(liveness::ANSWER_LIMIT),
             disks: Some(timeout(DISKS_LIMIT)),
             groups: timeout(admin.timeout().min(lag::Options::default().limit)),
             when_unhealthy: timeout(UNHEALTHY_TIMEOUT),
@@ -274,10 +273,10 @@ impl Status {
     }
 
     fn add_groups(&mut self, report: lag::Report) {
-        self.unknown.extend(report.failure.map(|e| ("groups", e)));
+        self.unknown.extend(report.survey.failure.map(|e| ("groups", e)));
         self.evidence.groups_time_ms = report.time_ms;
         self.evidence.lacks_commit_history = report.is_sampled;
-        self.visibility = report.visibility;
+        self.visibility = report.survey.visibility;
 
         // The groups whose lag is unknown come first, and then the others with the furthest behind first.
         self.lags = report.groups;

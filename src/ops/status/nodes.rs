@@ -11,7 +11,7 @@ use kt_formats::wire::ErrorCode;
 use kt_formats::{TopicPartition, boxed};
 
 use super::{Status, Timeouts, disks};
-use crate::health::{self, Quorum};
+use crate::liveness::{self, Quorum};
 
 /// Topics are described in chunks of this size, because all descriptions of a large cluster would take much memory.
 const TOPICS_AT_ONCE: usize = 1000;
@@ -36,14 +36,14 @@ pub(super) async fn check(
     let describing = describe(admin).inspect_ok(|(_, leaders)| on_metadata(partitions(leaders)));
     let (described, mut silent_brokers, (mut quorum, mut voters)) = tokio::join!(
         describing,
-        health::silent_brokers(&ping_admin, cached_brokers),
-        health::quorum_with_voters(&quorum_admin)
+        liveness::silent_brokers(&ping_admin, cached_brokers),
+        liveness::quorum_with_voters(&quorum_admin)
     );
     let (mut status, mut leaders) = described?;
 
     // The cached list of brokers was outdated, so the current brokers are checked.
     if status.brokers != cached_brokers {
-        silent_brokers = health::silent_brokers(&ping_admin, &status.brokers).await;
+        silent_brokers = liveness::silent_brokers(&ping_admin, &status.brokers).await;
     }
     status.silent_brokers = silent_brokers;
     let responding = status.responding_brokers();
@@ -60,7 +60,7 @@ pub(super) async fn check(
     // The quorum also looks lost if the request for it has gone to a broker that does not respond. So it is requested
     // once more.
     if quorum == Quorum::Lost && !status.silent_brokers.is_empty() {
-        (quorum, voters) = health::quorum_with_voters(&ping_admin).await;
+        (quorum, voters) = liveness::quorum_with_voters(&ping_admin).await;
     }
 
     status.quorum = quorum;

@@ -143,7 +143,7 @@ pub fn skipped_checks(status: &Status) -> Vec<String> {
     if status.disks.all.iter().all(|disk| disk.percent_full().is_none()) {
         skipped.push("disk usage, which the cluster does not report to this user".to_owned());
     }
-    if status.quorum == crate::health::Quorum::Unknown {
+    if status.quorum == crate::liveness::Quorum::Unknown {
         skipped.push("the controller quorum, which the cluster does not describe to this user".to_owned());
     }
 

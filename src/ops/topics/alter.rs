@@ -9,10 +9,11 @@ use kt_formats::wire::ErrorCode;
 use super::changes::AddPartitions;
 use super::create::assignment_text;
 use super::{Assignment, Selection, internal};
+use crate::command::Command;
 use crate::configs::alter::ConfigChanges;
 use crate::configs::changes::AlterConfigs;
 use crate::configs::harms;
-use crate::operations::{Command, Error, Front, Operation, Warning};
+use crate::operations::{Error, Front, Operation, Warning};
 use crate::plan::{Change, Edit, Gate, Occasion, Outcome, Plan, Plans, Resource};
 
 #[derive(Clone, Debug)]

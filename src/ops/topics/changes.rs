@@ -22,7 +22,7 @@ use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
 use super::creation::create;
-use crate::health::answer_limit;
+use crate::liveness::answer_limit;
 use crate::plan::propagation::shows_soon;
 use crate::plan::{Change, Each, Edit, Resource, State, results, split_into_requests};
 use crate::reassign::replicas::Placement;

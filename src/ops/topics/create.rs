@@ -9,7 +9,8 @@ use kt_formats::wire::ErrorCode;
 
 use super::changes::{is_being_deleted, visible_definitions};
 use super::existing;
-use crate::operations::{Command, Error, Front, Operation, Warning};
+use crate::command::Command;
+use crate::operations::{Error, Front, Operation, Warning};
 use crate::plan::{Plan, Plans};
 use crate::reassign::throttles;
 use crate::visible::Visible;

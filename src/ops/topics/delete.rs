@@ -7,8 +7,9 @@ use kt_formats::boxed;
 
 use super::changes::DeleteTopic;
 use super::{Selection, Topics, internal};
+use crate::command::Command;
 use crate::groups::readers;
-use crate::operations::{Command, Error, Front, Operation, Progress, Warning};
+use crate::operations::{Error, Front, Operation, Progress, Warning};
 use crate::plan::{Gate, Occasion, Plan, Plans};
 
 /// The search for running consumers only leads to a warning, so it must not hold up the deletion.

@@ -5,15 +5,15 @@
 use std::collections::{BTreeSet, HashMap};
 use std::time::Duration;
 
+use crate::configs::{TOPICS_AT_ONCE, configs, setting};
+use crate::survey::{self, Survey};
+use crate::time::short_duration;
+use crate::words::size;
 use kt_client::admin::{Admin, ConfigEntry, IsolationLevel, OffsetSpec, ResourceType};
 use kt_formats::{TopicPartition, boxed};
 use serde_json::{Value, json};
 
 use super::description::partition_sizes;
-use crate::configs::{TOPICS_AT_ONCE, configs, setting};
-use crate::lag::{self, Report};
-use crate::time::short_duration;
-use crate::words::size;
 
 /// How long each request may take.
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -27,14 +27,14 @@ pub async fn listing(admin: &Admin, names: &[String]) -> Vec<Value> {
     let admin = &admin.with_timeout(admin.timeout().min(TIMEOUT));
 
     let read_contents = async {
-        let report = lag::offsets_of_topics(admin, &names.iter().cloned().collect()).await;
-        Contents::read(admin, report.unwrap_or_default()).await
+        let survey = survey::offsets_of_topics(admin, &names.iter().cloned().collect()).await;
+        Contents::read(admin, survey.unwrap_or_default()).await
     };
     let (contents, sizes, cleanups) = tokio::join!(read_contents, partition_sizes(admin), cleanups(admin, names));
 
     let mut rows = Vec::new();
     for (name, cleanup) in names.iter().zip(cleanups) {
-        let topic = contents.report.topic(name);
+        let topic = contents.survey.topic(name);
         let partitions = topic.map(|topic| &topic.partitions);
 
         rows.push(json!({
@@ -53,7 +53,7 @@ pub async fn listing(admin: &Admin, names: &[String]) -> Vec<Value> {
     rows
 }
 
-fn total_size(topic: &lag::Topic, sizes: &HashMap<TopicPartition, i64>) -> Option<i64> {
+fn total_size(topic: &survey::Topic, sizes: &HashMap<TopicPartition, i64>) -> Option<i64> {
     topic.topic_partitions().map(|partition| sizes.get(&partition)).sum()
 }
 
@@ -66,13 +66,13 @@ pub async fn add_to_partitions(admin: &Admin, rows: &mut [Value]) {
     let admin = &admin.with_timeout(admin.timeout().min(TIMEOUT));
     let names = rows.iter().map(|row| topic_of(row).to_owned()).collect();
 
-    let report = lag::of_topics(admin, names).await;
+    let survey = survey::of_topics(admin, names).await;
     // The rows say themselves whether groups may be missing, so that does not fail the command.
     admin.observer().take_gaps();
 
-    let has_all_groups = report.as_ref().is_ok_and(Report::knows_all_groups);
-    let contents = Contents::read(admin, report.unwrap_or_default()).await;
-    let groups = groups_by_topic(&contents.report);
+    let has_all_groups = survey.as_ref().is_ok_and(Survey::knows_all_groups);
+    let contents = Contents::read(admin, survey.unwrap_or_default()).await;
+    let groups = groups_by_topic(&contents.survey);
 
     for of_topic in rows.chunk_by_mut(|a, b| a["topic"] == b["topic"]) {
         let name = topic_of(&of_topic[0]).to_owned();
@@ -96,10 +96,10 @@ fn topic_of(row: &Value) -> &str {
     row["topic"].as_str().unwrap_or_default()
 }
 
-fn groups_by_topic(report: &Report) -> HashMap<&str, BTreeSet<&str>> {
+fn groups_by_topic(survey: &Survey) -> HashMap<&str, BTreeSet<&str>> {
     let mut groups = HashMap::<_, BTreeSet<_>>::new();
 
-    for group in &report.groups {
+    for group in &survey.groups {
         for row in &group.partitions {
             groups
                 .entry(&*row.partition.topic)
@@ -112,17 +112,17 @@ fn groups_by_topic(report: &Report) -> HashMap<&str, BTreeSet<&str>> {
 
 /// What topics hold.
 struct Contents {
-    report: Report,
+    survey: Survey,
     /// The largest timestamp in each topic that has records. A topic is missing if any of its partitions may have a
     /// larger one.
     last_writes: HashMap<String, i64>,
 }
 
 impl Contents {
-    /// `report` has the offsets. Brokers before Kafka 3.0 cannot look up the largest timestamp (KIP-734).
-    async fn read(admin: &Admin, report: Report) -> Self {
+    /// `survey` has the offsets. Brokers before Kafka 3.0 cannot look up the largest timestamp (KIP-734).
+    async fn read(admin: &Admin, survey: Survey) -> Self {
         let mut lookups = Vec::new();
-        for topic in report.topics.iter().filter(|topic| count_records(topic).is_some()) {
+        for topic in survey.topics.iter().filter(|topic| count_records(topic).is_some()) {
             for (partition, offsets) in topic.topic_partitions().zip(&topic.partitions) {
                 if offsets.start < offsets.end {
                     lookups.push((partition, OffsetSpec::MaxTimestamp));
@@ -149,22 +149,22 @@ impl Contents {
 
         // Records without a timestamp have -1.
         last_writes.retain(|topic, time_ms| *time_ms >= 0 && !unknown.contains(topic));
-        Self { report, last_writes }
+        Self { survey, last_writes }
     }
 
     fn records(&self, topic: &str) -> Option<i64> {
-        count_records(self.report.topic(topic)?)
+        count_records(self.survey.topic(topic)?)
     }
 
-    fn partition(&self, topic: &str, number: &Value) -> Option<&lag::Partition> {
+    fn partition(&self, topic: &str, number: &Value) -> Option<&survey::Partition> {
         let index = usize::try_from(number.as_u64()?).ok()?;
 
-        self.report.topic(topic)?.partitions.get(index)
+        self.survey.topic(topic)?.partitions.get(index)
     }
 }
 
 /// Counts by offsets. `None` if those of any partition are unknown.
-fn count_records(topic: &lag::Topic) -> Option<i64> {
+fn count_records(topic: &survey::Topic) -> Option<i64> {
     let partitions = topic.partitions.iter();
 
     partitions

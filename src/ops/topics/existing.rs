@@ -6,10 +6,10 @@
 
 use kt_client::admin::{Admin, ConfigEntry, ConfigSource, NewTopic, ResourceType};
 
+use crate::command::Command;
 use crate::configs::changes::items_of;
 use crate::configs::{configs, setting};
 use crate::harm::{Consent, Harm, HarmId, Refused};
-use crate::operations::Command;
 
 const POLICY: &str = "cleanup.policy";
 const LIMITS: [&str; 2] = ["retention.ms", "retention.bytes"];

@@ -4,9 +4,10 @@ use kt_client::admin::{Admin, IsolationLevel, OffsetSpec};
 use kt_formats::boxed;
 
 use super::{Selection, internal};
+use crate::command::Command;
 use crate::delete_records::changes::{DeleteRecords, compacted_topics};
 use crate::groups::partitions::partitions_of;
-use crate::operations::{Command, Error, Front, Operation};
+use crate::operations::{Error, Front, Operation};
 use crate::plan::{Plan, Plans};
 use crate::storage;
 

@@ -9,7 +9,8 @@ use kt_formats::topic_name::is_internal;
 use kt_formats::wire::ErrorCode;
 
 use super::filter::{TopicFilter, matches_of_names, spells_out};
-use crate::operations::{Command, Error, Front, Warning};
+use crate::command::Command;
+use crate::operations::{Error, Front, Warning};
 use crate::plan::{Change, Plan};
 
 #[derive(Clone, Debug)]

@@ -16,8 +16,8 @@ use kt_formats::boxed;
 use super::imports::Logs;
 use super::topic::TargetTopic;
 use super::{Block, Feed, Input, InputError, Note, Outline, Test, TopicState};
+use crate::command::Command;
 use crate::harm::{Consent, Harm, HarmId, Refused};
-use crate::operations::Command;
 use crate::plan::Gate;
 use crate::records::path::Part;
 

@@ -1,6 +1,6 @@
 //! Facts that a writer reports about its topic.
 
-use crate::operations::Command;
+use crate::command::Command;
 use crate::words::count;
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

@@ -12,9 +12,9 @@ use kt_java::lang::now_ms;
 
 use super::topic::{Facts, Lookup, TargetTopic};
 use super::{Limits, Note, Outline};
+use crate::command::Command;
 use crate::configs::changes::AlterConfigs;
 use crate::harm::{Harm, HarmId};
-use crate::operations::Command;
 use crate::plan;
 use crate::time::short_duration;
 use crate::topics::description::partition_sizes;

@@ -9,8 +9,8 @@ use tokio::sync::oneshot;
 
 use super::WriteGate;
 use super::topic::TargetTopic;
+use crate::command::Command;
 use crate::harm::{Harm, HarmId};
-use crate::operations::Command;
 use crate::records::decode::plausible_schema_id;
 use crate::records::path::Part;
 use crate::records::{OwnedRecord, Record};

@@ -17,9 +17,9 @@ use super::sample::Sampled;
 use super::{Limits, Note};
 #[cfg(not(feature = "schemas"))]
 use crate::harm::Harm;
-use crate::lag::allows;
 use crate::plan::Gate;
 use crate::records::path::Part;
+use crate::visibility::allows;
 
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(30);
 

@@ -25,7 +25,7 @@ use kt_frame::ui::count;
 use kt_frame::ui::progress::Work;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::health::{self, Quorum};
+use kt_ops::liveness::{self, Quorum};
 
 pub(crate) static COMMAND: Command = Command {
     name: "ready",
@@ -173,12 +173,12 @@ async fn working_brokers(
     const SHORTEST_LIMIT: Duration = Duration::from_secs(1);
     let left = deadline.saturating_duration_since(Instant::now());
     let admin = target.admin_without_warnings().await.map_err(|e| e.text().to_owned())?;
-    let admin = admin.with_timeout(left.clamp(SHORTEST_LIMIT, health::ANSWER_LIMIT));
-    let silent = health::silent_brokers(&admin, brokers).await;
+    let admin = admin.with_timeout(left.clamp(SHORTEST_LIMIT, liveness::ANSWER_LIMIT));
+    let silent = liveness::silent_brokers(&admin, brokers).await;
     let working = brokers.len() - silent.len();
     let why = match working >= min_brokers {
         false => format!("{working} of {min_brokers} brokers"),
-        true if health::quorum(&admin).await == Quorum::Lost => "the controllers have no quorum".to_owned(),
+        true if liveness::quorum(&admin).await == Quorum::Lost => "the controllers have no quorum".to_owned(),
         true => return Ok(working),
     };
     let silent = silent

@@ -9,10 +9,10 @@ use kt_frame::cluster::{Access, Choice, ServerArgs, Session, Source};
 use kt_frame::definition::{Command, Effect, Verb};
 use kt_frame::ui::{count, edits};
 use kt_frame::{CliError, CliResult, Ui};
+use kt_ops::apply::stages::{self, Stage};
 use kt_ops::connect;
 use kt_ops::identity::{Identity, Kinship};
 use kt_ops::journal::{Entry, Journal, Recorded, Status};
-use kt_ops::plan::stages::{self, Stage};
 use kt_ops::plan::undo::Undo;
 use kt_ops::plan::{Edit, Occasion, Outcome, Resource, harms, losses};
 use kt_ops::reassign::course::Course;
@@ -467,7 +467,7 @@ pub async fn run(ui: &mut Ui, session: &Session, mut args: Args) -> CliResult {
             _ => Vec::new(),
         };
         for (connect, back) in &connectors {
-            if !stages::has_failed(&done) {
+            if !kt_ops::plan::has_failed(&done) {
                 done.extend(connect.apply(ui, session, admin.as_ref(), &back.steps, stage).await?);
             }
         }

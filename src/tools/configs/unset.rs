@@ -7,7 +7,7 @@ use kt_frame::args::names;
 use kt_frame::cluster::Session;
 use kt_frame::definition::{Command, Verb};
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::operations;
+use kt_ops::command;
 use kt_ops::plan::Occasion;
 
 use super::alter::{self, AlterEntities};
@@ -108,7 +108,7 @@ async fn explain_further_topics(ui: &Ui, admin: &Admin, alter: &AlterEntities) -
         return None;
     }
 
-    let command = operations::Command::new("configs unset")
+    let command = command::Command::new("configs unset")
         .options("topic", &entity.names)
         .options("topic", &topics)
         .words(keys);

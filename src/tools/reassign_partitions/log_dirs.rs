@@ -9,7 +9,7 @@ use kt_formats::wire::ErrorCode;
 use kt_frame::cluster::Session;
 use kt_frame::process::shutdown::ShutdownSignal;
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::health::answer_limit;
+use kt_ops::liveness::answer_limit;
 use kt_ops::reassign::replicas::MoveToDir;
 
 use super::execute::{live_brokers, plural};

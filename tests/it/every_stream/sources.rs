@@ -58,7 +58,7 @@ const WITHOUT_A_ROW: [(&str, &str); 15] = [
         "it writes only markers, to topics of its own; see cli::perf::workloads",
     ),
     (
-        "ops/lag/commits.rs",
+        "ops/records/commit_log.rs",
         "it reads __consumer_offsets, which only brokers write",
     ),
     ("ops/writes/gate.rs", "it hands its producer to a writer"),

@@ -4,8 +4,8 @@ use kt_formats::printable;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::ui::{Format, count};
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::connect::Workers;
 use kt_ops::connect::plugins::Mistake;
+use kt_ops::connect::{self, Workers};
 use kt_ops::rows;
 use serde_json::json;
 
@@ -113,7 +113,7 @@ pub fn list(ui: &mut Ui, workers: &Workers, only_failed: bool) -> CliResult {
         retain_failed(ui, &mut all)?;
     }
 
-    let sheet = Sheet::of(&CONNECTORS, all.iter().map(rows::connector));
+    let sheet = Sheet::of(&CONNECTORS, all.iter().map(connect::rows::connector));
     let which = if only_failed { "failed connectors" } else { "connectors" };
     print_or(ui, &sheet, &format!("no {which} at {}", workers.urls()))
 }
@@ -127,7 +127,7 @@ pub fn describe(ui: &mut Ui, workers: &Workers, name: &str, with_traces: bool, w
     if ui.wants_data() && ui.format() != Format::Table {
         return Sheet::of(
             &CONNECTOR,
-            [rows::described_connector(&one, topics.as_deref(), &config)],
+            [connect::rows::described_connector(&one, topics.as_deref(), &config)],
         )
         .print(ui);
     }

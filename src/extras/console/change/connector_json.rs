@@ -3,7 +3,8 @@
 use kt_formats::text::json;
 use kt_ops::apply::files::pasted_connector;
 use kt_ops::connect::Config;
-use kt_ops::connect::secrets::{HIDDEN, Secrets};
+use kt_ops::connect::secrets::Secrets;
+use kt_ops::words::HIDDEN;
 use serde_json::Value;
 
 use super::connectors::{Entered, Setting};

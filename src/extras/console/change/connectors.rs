@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use kt_ops::connect::secrets::HIDDEN;
+use kt_ops::command::Command;
 use kt_ops::connect::{Definition, Restart, Step, Target, Workers};
-use kt_ops::operations::Command;
+use kt_ops::words::HIDDEN;
 
 use super::{Proposal, Work, connector_form, connector_json, properties};
 use crate::page::Failure;

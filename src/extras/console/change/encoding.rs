@@ -1,6 +1,6 @@
 //! Keys and values of the produce form. A topic with a schema gets plain text only if that is asked for.
 
-use kt_ops::operations::Command;
+use kt_ops::command::Command;
 use kt_ops::records::decode::Primitive;
 use kt_ops::records::{LeaderTimeouts, OwnedRecord, Partitions, Received, Selection, last};
 use maud::{Html, html};

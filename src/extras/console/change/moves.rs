@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use axum::response::{IntoResponse, Redirect, Response};
 use kt_client::admin::Admin;
+use kt_ops::command::Command;
 use kt_ops::harm::Refused;
-use kt_ops::operations::Command;
 use kt_ops::reassign::course::Course;
 use kt_ops::reassign::mover::{self, Event, Pace, Progress};
 use kt_ops::reassign::objective::{self, Objective, Outline};

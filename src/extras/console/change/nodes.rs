@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use kt_client::wording::list;
-use kt_ops::operations::Command;
+use kt_ops::command::Command;
 use kt_ops::plan::{Edit, Gate, Outcome, Resource, State};
 use kt_ops::words::count;
 use maud::html;

@@ -1,7 +1,8 @@
 //! Turns the request of an operation into a proposal, and shows its warnings and errors as far as a visitor's roles allow.
 
+use kt_ops::command::Command;
 use kt_ops::harm::{Consent, HarmId};
-use kt_ops::operations::{self, Command, Error, Operation, Preview, Warning};
+use kt_ops::operations::{self, Error, Operation, Preview, Warning};
 use kt_ops::words::capitalized;
 
 use super::{Proposal, Work};

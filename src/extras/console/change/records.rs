@@ -1,6 +1,6 @@
 //! Writes a new record, or one that is there already once more.
 
-use kt_ops::operations::Command;
+use kt_ops::command::Command;
 use kt_ops::writes::{NewRecord, Note, SendRecord, WriteGate, Writer};
 use maud::{Html, html};
 use serde_json::json;

@@ -1,7 +1,7 @@
 //! Registers a schema. Its plan has the registry's verdict on compatibility.
 
 use kt_ops::apply::schemas::registration;
-use kt_ops::operations::Command;
+use kt_ops::command::Command;
 use kt_ops::plan::{Edit, Gate, Outcome};
 use kt_schemas::client::{Client, ClientError, SchemaText, Setting, Version, incompatibility};
 use maud::html;

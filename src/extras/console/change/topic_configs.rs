@@ -80,8 +80,8 @@ async fn catalog(visit: &Visit, topic: Option<&str>) -> BTreeMap<String, Field> 
         .seen(&visit.rights, |seen| seen.report.is_some())
         .await;
     let report = seen.report.unwrap_or_default();
-    let topic = topic.or(report.topics.last().map(|topic| &*topic.name));
-    let broker = report.brokers.first().map(|broker| broker.id.to_string());
+    let topic = topic.or(report.survey.topics.last().map(|topic| &*topic.name));
+    let broker = report.survey.brokers.first().map(|broker| broker.id.to_string());
 
     let (of_topic, of_broker) = tokio::join!(
         describe(visit, ResourceType::Topic, topic),

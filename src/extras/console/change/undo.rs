@@ -2,9 +2,9 @@
 
 use kt_client::rest::share_a_server;
 use kt_client::wording::brief;
+use kt_ops::command::Command;
 use kt_ops::connect;
 use kt_ops::journal::Status;
-use kt_ops::operations::Command;
 use kt_ops::plan::Resource;
 use kt_ops::plan::undo::Undo;
 use kt_ops::reassign::course::Course;

@@ -6,10 +6,11 @@ use kt_client::ApiError;
 use kt_client::admin::Admin;
 use kt_client::wording::brief;
 use kt_formats::wire::ErrorCode;
+use kt_ops::apply::stages::{self, Stage};
 use kt_ops::connect::{Step, Workers};
-use kt_ops::journal::{Draft, Entry, Origin};
+use kt_ops::journal::{Draft, Entry};
+use kt_ops::origin::Origin;
 use kt_ops::plan::losses::{self, Loss};
-use kt_ops::plan::stages::{self, Stage};
 use kt_ops::plan::{Change, Edit, Gate, Notice, Occasion, Outcome, Plans, Reviewer, harms};
 use kt_ops::reassign::course::Course;
 use parking_lot::Mutex;
@@ -188,7 +189,7 @@ impl Work {
         if let Some(registration) = &self.registration {
             outcomes.push(registration.apply(gate.as_deref())?);
         }
-        let is_well = |outcomes: &[Outcome]| !stages::has_failed(outcomes);
+        let is_well = |outcomes: &[Outcome]| !kt_ops::plan::has_failed(outcomes);
         let ending = Ending {
             gate,
             undone: visit.shared.journal.clone().zip(self.undoes.take()),

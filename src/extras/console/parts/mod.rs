@@ -10,8 +10,9 @@ pub mod json;
 pub mod list;
 pub mod replicas;
 
-use kt_ops::lag::{Verdict, Visibility};
+use kt_ops::lag::Verdict;
 use kt_ops::time::rough_duration;
+use kt_ops::visibility::Visibility;
 use maud::{Html, ToHtml, html};
 
 use crate::cache::Loaded;
@@ -185,8 +186,8 @@ pub fn caveats(seen: &Seen) -> Html {
             @if let Some(why) = seen.troubles.iter().flatten().next() {
                 (notice(Tone::Warn, format!("These figures may be out of date: {why}")))
             }
-            @for gap in seen.report.iter().flat_map(|report| &report.gaps) { (notice(Tone::Warn, gap)) }
-            @if let Some(caveat) = seen.report.as_ref().and_then(|report| hidden_by_acls(report.visibility)) {
+            @for gap in seen.report.iter().flat_map(|report| &report.survey.gaps) { (notice(Tone::Warn, gap)) }
+            @if let Some(caveat) = seen.report.as_ref().and_then(|report| hidden_by_acls(report.survey.visibility)) {
                 (notice(Tone::Plain, caveat))
             }
         }

@@ -2,9 +2,9 @@
 
 use kt_client::admin::{AclBinding, AclPermission, PatternType};
 use kt_formats::wire::ErrorCode;
-use kt_ops::acls::changes::all_acls;
-use kt_ops::operations::Command;
+use kt_ops::command::Command;
 use kt_ops::rows;
+use kt_ops::visibility::all_acls;
 use maud::{Html, html};
 
 use crate::page::{Failure, Page};

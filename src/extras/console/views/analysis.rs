@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use kt_ops::operations::Command;
+use kt_ops::command::Command;
 use kt_ops::records::{LeaderTimeouts, Selection, Times};
 use kt_pipeline::analyze::unused::{self, Unused};
 use kt_pipeline::analyze::{self, Analysis};

@@ -1,9 +1,8 @@
 //! The connectors of a Connect cluster. Their secrets are hidden before anything is rendered.
 
-use kt_ops::connect::Workers;
+use kt_ops::command::Command;
 use kt_ops::connect::status::{Connector, State};
-use kt_ops::operations::Command;
-use kt_ops::rows;
+use kt_ops::connect::{self, Workers};
 use maud::{Html, html};
 
 use crate::page::{Failure, Page};
@@ -82,7 +81,7 @@ pub fn list(visit: &Visit) -> Result<Page, Failure> {
             "Create a connector",
         ))
         .command(command(visit, &workers, Command::new("connect list")))
-        .json(visit, || all.iter().map(rows::connector).collect())
+        .json(visit, || all.iter().map(connect::rows::connector).collect())
         .live())
 }
 
@@ -144,7 +143,7 @@ pub fn one(visit: &Visit) -> Result<Page, Failure> {
         .actions(actions)
         .command(command(visit, &workers, Command::new("connect describe").word(name)))
         .json(visit, || {
-            vec![rows::described_connector(&one, topics.as_deref(), &config)].into()
+            vec![connect::rows::described_connector(&one, topics.as_deref(), &config)].into()
         })
         .live())
 }

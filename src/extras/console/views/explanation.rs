@@ -4,10 +4,10 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::time::Instant;
 
 use kt_formats::TopicPartition;
+use kt_ops::command::Command;
 use kt_ops::explain::{self, Cause, DEFAULT_OBSERVATION, Explanation};
 use kt_ops::findings::{Finding, Id, Ignored};
 use kt_ops::lag::Group;
-use kt_ops::operations::Command;
 use maud::{Html, html};
 use tokio::sync::{Mutex, Semaphore};
 

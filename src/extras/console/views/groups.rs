@@ -1,9 +1,8 @@
 //! Consumer groups, with their lag and verdicts.
 
 use kt_client::wording::brief;
-use kt_ops::lag::{Group, PartitionLag, Report, Verdict};
-use kt_ops::operations::Command;
-use kt_ops::rows;
+use kt_ops::command::Command;
+use kt_ops::lag::{self, Group, PartitionLag, Report, Verdict};
 use maud::{Html, html};
 
 use crate::cluster::QUESTION_LIMIT;
@@ -63,7 +62,7 @@ pub async fn list(visit: &Visit) -> Result<Page, Failure> {
         }
     };
     let nothing = match seen.whole() {
-        Some(report) if report.visibility.lacks_groups => parts::empty(
+        Some(report) if report.survey.visibility.lacks_groups => parts::empty(
             "No visible groups",
             "The console's Kafka principal needs the Describe permission on a group to list it.",
         ),
@@ -84,7 +83,7 @@ pub async fn list(visit: &Visit) -> Result<Page, Failure> {
     Ok(Page::new("Groups", body)
         .command(visit.here(Command::new("lag")))
         .json(visit, || {
-            all.iter().map(|group| rows::group_lag(group, now_ms)).collect()
+            all.iter().map(|group| lag::rows::group_lag(group, now_ms)).collect()
         })
         .every(if seen.round.is_some() { 2000 } else { 200 }))
 }
@@ -138,7 +137,7 @@ pub async fn one(visit: &Visit) -> Result<Page, Failure> {
     Ok(page(body)
         .actions(actions)
         .command(visit.here(Command::new("lag --partitions").word(name)))
-        .json(visit, || rows::partition_lags(group, report.time_ms).collect()))
+        .json(visit, || lag::rows::partition_lags(group, report.time_ms).collect()))
 }
 
 fn offsets(visit: &Visit, report: &Report, group: &Group) -> Html {

@@ -1,8 +1,8 @@
 //! The findings of `kt status`, as far as the user's roles show them.
 
+use kt_ops::command::Command;
 use kt_ops::findings::{self, Finding, Id, Ignored, Snapshot, Subjects};
 use kt_ops::lag::Report;
-use kt_ops::operations::Command;
 use kt_ops::status::Status;
 use kt_ops::status::report::unchecked_in;
 use kt_ops::words::count;

@@ -1,8 +1,8 @@
 //! The changes that were made to this cluster from this machine, in the console or by commands.
 
+use kt_ops::command::Command;
 use kt_ops::identity::Identity;
 use kt_ops::journal::{Entry, Journal, Recorded, RunningMoves, Status};
-use kt_ops::operations::Command;
 use kt_ops::plan::Outcome;
 use kt_ops::rows;
 use maud::{Html, html};

@@ -1,6 +1,6 @@
 //! The nodes of an embedded cluster: break them, and watch leaders and in-sync replicas change.
 
-use kt_ops::operations::Command;
+use kt_ops::command::Command;
 use maud::{Html, html};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;

@@ -1,8 +1,8 @@
 //! What `kt status` finds, the brokers, and traffic and lag over time.
 
+use kt_ops::command::Command;
 use kt_ops::findings::{self, Ignored, Snapshot};
 use kt_ops::lag::{Report, Verdict};
-use kt_ops::operations::Command;
 use kt_ops::status::report::as_json_with;
 use kt_ops::status::{self, Status};
 use maud::{Html, html};
@@ -29,13 +29,13 @@ pub async fn page(visit: &Visit) -> Result<Page, Failure> {
     let report = seen.report.as_deref();
     let is_whole = visit.rights.allow_everywhere(Right::Look);
     let series = |pick: fn(&Point) -> Option<f64>| Vec::from_iter(seen.history.iter().map(|p| (p.time_ms, pick(p))));
-    let partitions = report.map(|r| r.topics.iter().map(|topic| topic.partitions.len()).sum());
+    let partitions = report.map(|r| r.survey.topics.iter().map(|topic| topic.partitions.len()).sum());
     let body = html! {
         (parts::caveats(&seen))
         @match &seen.status { Some(status) => (super::health::section(visit, status, seen.whole())), None => (parts::loading("Loading the brokers")) }
         (parts::figures(&[
-            ("Brokers", known(report.map(|r| amount(r.brokers.len())))),
-            ("Topics", known(report.map(|r| amount(r.topics.len())))),
+            ("Brokers", known(report.map(|r| amount(r.survey.brokers.len())))),
+            ("Topics", known(report.map(|r| amount(r.survey.topics.len())))),
             ("Partitions", known(partitions.map(amount))),
             ("Groups", known(seen.whole().and_then(visible_groups).map(|groups| amount(groups.len())))),
         ]))

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use kt_ops::command::Command;
 use kt_ops::connect::stored::HideSecrets;
-use kt_ops::operations::Command;
 use kt_ops::records::path::Part;
 use kt_ops::records::{Decoder, Received, Selection};
 use kt_ops::words::count;

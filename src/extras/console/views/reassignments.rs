@@ -1,6 +1,6 @@
 //! Partitions that are moving, and the planner.
 
-use kt_ops::operations::Command;
+use kt_ops::command::Command;
 use kt_ops::reassign::summary::Holdings;
 use kt_ops::reassign::survey;
 use kt_ops::{rows, words};

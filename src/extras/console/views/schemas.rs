@@ -1,7 +1,6 @@
 //! The subjects of a schema registry, and how their versions differ.
 
-use kt_ops::operations::Command;
-use kt_ops::rows;
+use kt_ops::command::Command;
 use kt_ops::subjects::{self, Subject};
 use kt_schemas::client::{Client, Version};
 use maud::html;
@@ -58,7 +57,7 @@ pub fn list(visit: &Visit) -> Result<Page, Failure> {
             "Register a schema",
         ))
         .command(command(visit, &registry, Command::new("schema list")))
-        .json(visit, || all.iter().map(rows::subject).collect()))
+        .json(visit, || all.iter().map(subjects::subject_row).collect()))
 }
 
 pub fn one(visit: &Visit) -> Result<Page, Failure> {
@@ -132,6 +131,6 @@ pub fn one(visit: &Visit) -> Result<Page, Failure> {
                 .option("version", shown.version),
         ))
         .json(visit, || {
-            vec![rows::schema(Some(&shown), shown.id, &shown.schema)].into()
+            vec![subjects::schema_row(Some(&shown), shown.id, &shown.schema)].into()
         }))
 }

@@ -2,8 +2,8 @@
 
 use std::collections::HashMap;
 
-use kt_ops::lag::Topic;
-use kt_ops::operations::Command;
+use kt_ops::command::Command;
+use kt_ops::survey::Topic;
 use kt_ops::topics::details;
 use maud::{Html, html};
 
@@ -35,7 +35,7 @@ pub const ABOUT_RECORDS: &str = "Records are counted by their offsets: compacted
 
 pub async fn page(visit: &Visit) -> Result<Page, Failure> {
     let seen = super::seen(visit, |seen| seen.report.is_some()).await?;
-    let topics = seen.report.as_ref().map_or(&[][..], |report| &report.topics);
+    let topics = seen.report.as_ref().map_or(&[][..], |report| &report.survey.topics);
     let mut readers: HashMap<&str, usize> = HashMap::new();
     for group in seen.whole().iter().flat_map(|report| &report.groups) {
         for own in group.partitions.chunk_by(|a, b| a.partition.topic == b.partition.topic) {

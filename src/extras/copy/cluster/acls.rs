@@ -7,7 +7,8 @@ use kt_client::admin::{
     AccessControlEntry, AclBinding, AclOperation, AclResourceType, Admin, DescribeClusterOptions, PatternType,
     ResourcePattern,
 };
-use kt_ops::acls::changes::{all_acls, covers};
+use kt_ops::acls::changes::covers;
+use kt_ops::visibility::all_acls;
 
 use super::configs::broker_configs;
 use crate::error::Result;

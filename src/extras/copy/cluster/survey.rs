@@ -17,8 +17,8 @@ use kt_formats::TopicPartition;
 use kt_formats::check::Truth;
 use kt_formats::wire::ErrorCode;
 pub(crate) use kt_ops::configs::{configs, setting};
-use kt_ops::lag::Visibility;
 pub(crate) use kt_ops::storage::{describe_new, offsets};
+use kt_ops::visibility::Visibility;
 
 use super::configs::{LOG_APPEND_TIME, MIN_ISR, TIMESTAMP_TYPE, cleanup_configs};
 use super::open_transactions;
@@ -53,7 +53,7 @@ pub(crate) async fn offsets_at(admin: &Admin, topics: &[Topic], ms: i64) -> Resu
 }
 
 pub(crate) async fn acls(admin: &Admin) -> Result<BTreeSet<AclBinding>> {
-    Ok(kt_ops::acls::changes::all_acls(admin).await?)
+    Ok(kt_ops::visibility::all_acls(admin).await?)
 }
 
 /// Returns the configs that are set on the topic itself, rather than inherited from the broker.

@@ -6,7 +6,7 @@ use std::time::Duration;
 use kt_client::admin::{Admin, IsolationLevel, OffsetSpec};
 use kt_formats::TopicPartition;
 use kt_ops::apply::state_topics;
-use kt_ops::lag::{self, Report, Topic};
+use kt_ops::survey::{Survey as Cluster, Topic, of_topics};
 use kt_ops::words::{count, size};
 use serde::Serialize;
 
@@ -64,8 +64,8 @@ type Recent = HashMap<TopicPartition, i64>;
 pub async fn survey(admin: &Admin, idle: Duration) -> Result<Survey> {
     let names = admin.list_topics(false).await?.into_iter().map(|topic| topic.name);
     let names = BTreeSet::from_iter(names.filter(|name| !name.starts_with('_')));
-    let report = lag::of_topics(admin, names.clone()).await?;
-    let topics = Vec::from_iter(report.topics.iter().filter(|topic| names.contains(&*topic.name)));
+    let cluster = of_topics(admin, names.clone()).await?;
+    let topics = Vec::from_iter(cluster.topics.iter().filter(|topic| names.contains(&*topic.name)));
     let since = OffsetSpec::Timestamp(
         kt_java::lang::now_ms()
             .saturating_sub_unsigned(idle.as_millis() as u64)
@@ -74,7 +74,7 @@ pub async fn survey(admin: &Admin, idle: Duration) -> Result<Survey> {
     let answering = topics
         .iter()
         .flat_map(|topic| partitions(topic))
-        .filter(|tp| report.partition(tp).is_some_and(|own| own.end.is_some()));
+        .filter(|tp| cluster.partition(tp).is_some_and(|own| own.end.is_some()));
     let specs = Vec::from_iter(answering.map(|partition| (partition, since)));
     let found = admin
         .list_offsets(&specs, IsolationLevel::ReadUncommitted)
@@ -85,12 +85,12 @@ pub async fn survey(admin: &Admin, idle: Duration) -> Result<Survey> {
         .collect();
     forget_backfilled(admin, &mut recent).await;
 
-    let (sizes, mut readers) = (sizes(admin, &report).await, readers(&report, &recent));
+    let (sizes, mut readers) = (sizes(admin, &cluster).await, readers(&cluster, &recent));
     let mut all = Vec::new();
     for topic in &topics {
         let Readers { groups, are_active } = readers.remove(&*topic.name).unwrap_or_default();
         let is_written = is_written(topic, &recent);
-        let is_read = (are_active || report.knows_all_groups() && (groups.is_empty() || is_written.is_some()))
+        let is_read = (are_active || cluster.knows_all_groups() && (groups.is_empty() || is_written.is_some()))
             .then_some(are_active);
         let state = match (is_written, is_read) {
             (Some(true), Some(true)) => continue,
@@ -128,10 +128,10 @@ pub async fn survey(admin: &Admin, idle: Duration) -> Result<Survey> {
         }
     };
     all.retain(|unused| !with_state.contains_key(&unused.topic));
-    gaps.extend(report.gaps.iter().cloned());
+    gaps.extend(cluster.gaps.iter().cloned());
 
     all.sort_by_key(|own| (own.state != "unused", std::cmp::Reverse(own.disk_bytes)));
-    let mut notes = Vec::from_iter(report.visibility.caveat().map(str::to_owned));
+    let mut notes = Vec::from_iter(cluster.visibility.caveat().map(str::to_owned));
     notes.push(format!(
         "this looks back {} by the timestamps of records; a backfill and consumers without a group may go unnoticed, \
          so ask the topic's owners before you delete",
@@ -187,9 +187,9 @@ struct Readers {
     are_active: bool,
 }
 
-fn readers<'a>(report: &'a Report, recent: &Recent) -> HashMap<&'a str, Readers> {
+fn readers<'a>(cluster: &'a Cluster, recent: &Recent) -> HashMap<&'a str, Readers> {
     let mut all: HashMap<&str, Readers> = HashMap::new();
-    for group in &report.groups {
+    for group in &cluster.groups {
         for own in &group.partitions {
             let readers = all.entry(&own.partition.topic).or_default();
             readers.groups.insert(group.name.clone());
@@ -203,9 +203,9 @@ fn readers<'a>(report: &'a Report, recent: &Recent) -> HashMap<&'a str, Readers>
 }
 
 /// Of the replicas that brokers tell of, by topic.
-async fn sizes(admin: &Admin, report: &Report) -> HashMap<String, Vec<i64>> {
+async fn sizes(admin: &Admin, cluster: &Cluster) -> HashMap<String, Vec<i64>> {
     let (brokers, mut all) = (
-        Vec::from_iter(report.brokers.iter().map(|broker| broker.id)),
+        Vec::from_iter(cluster.brokers.iter().map(|broker| broker.id)),
         HashMap::<String, Vec<i64>>::new(),
     );
     for dir in admin

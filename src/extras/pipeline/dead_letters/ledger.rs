@@ -211,7 +211,7 @@ impl Ledger {
         let topic = storage::Topic {
             name: TOPIC.to_owned(),
             partitions: 1,
-            replication_factor: kt_ops::lag::metadata(&source.admin).await?.brokers.len().min(3) as i16,
+            replication_factor: kt_ops::survey::metadata(&source.admin).await?.brokers.len().min(3) as i16,
             factor_key: "it, by creating the topic with cleanup.policy=compact".to_owned(),
             configs: vec![("cleanup.policy".to_owned(), "compact".to_owned())],
         };

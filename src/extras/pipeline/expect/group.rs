@@ -10,7 +10,8 @@ use kt_formats::check::Truth;
 use kt_formats::check::caught_up::{GroupFacts, PartitionFacts};
 use kt_formats::topic_name::TRANSACTION_STATE;
 use kt_formats::wire::ErrorCode;
-use kt_ops::lag::{self, Visibility};
+use kt_ops::survey;
+use kt_ops::visibility::Visibility;
 use kt_ops::words::count;
 use tokio::time::Instant;
 
@@ -112,7 +113,7 @@ impl GroupWait<'_> {
         let expected = format!("group {} to catch up", self.group);
         let facts = GroupFacts {
             may_hide_offsets: self.may_hide_offsets,
-            ..lag::group_facts(self.admin, self.group).await?
+            ..survey::groups::group_facts(self.admin, self.group).await?
         };
         let topics: Vec<String> = match facts.topics(&self.inputs.topics) {
             Ok(topics) => topics.into_iter().map(str::to_owned).collect(),

@@ -1,8 +1,8 @@
 //! The topics that statements create.
 
 use kt_client::admin::{ConfigEntry, ConfigResource, ConfigSource, DescribeConfigsOptions, ResourceType};
+use kt_ops::command::Command;
 use kt_ops::harm::{Harm, HarmId};
-use kt_ops::operations::Command;
 use kt_ops::storage::{Topic, describe_new};
 use kt_ops::writes::{Limits, WriteGate, Writer};
 

@@ -17,12 +17,13 @@ use kt_client::admin::{
 use kt_client::wording::{brief, list};
 
 use super::Finder;
-use crate::acls::changes::{AddAcls, RemoveAcls, all_acls};
+use crate::acls::changes::{AddAcls, RemoveAcls};
 use crate::apply::desired_state::QUOTAS;
 use crate::apply::empty_if_unsupported;
 use crate::apply::guards::user_of;
 use crate::plan::quotas::all_quotas;
 use crate::plan::scram::{AlterCredentials, all_credentials};
+use crate::visibility::all_acls;
 
 /// The mechanisms for which each user has a password in the cluster, each with its number of iterations.
 type StoredCredentials = BTreeMap<String, Vec<(ScramMechanism, i32)>>;

@@ -17,10 +17,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::Fault;
-use crate::connect::secrets::HIDDEN;
 use crate::identity::Identity;
 use crate::plan::losses::Loss;
 use crate::plan::{Edit, Resource, State, stale, wording};
+use crate::words::HIDDEN;
 
 /// The version of the format. Its field also distinguishes a plan from other files.
 const VERSION: u32 = 1;

@@ -18,7 +18,8 @@ use super::schedule::Schedule;
 use super::undecided::started_ms;
 use super::{Authorizer, Cause, Next, OtherCause, Progress};
 use crate::findings::{Ignored, Snapshot};
-use crate::lag::{Group, PartitionLag, standalone};
+use crate::groups::standalone;
+use crate::lag::{Group, PartitionLag};
 
 #[derive(Debug)]
 pub struct Evidence<'a> {

@@ -10,6 +10,14 @@
 
 use std::collections::BTreeSet;
 
+use crate::findings::brokers::outages;
+use crate::findings::partitions::{transaction_log_fault, write_failures};
+use crate::findings::{Id, Ignored};
+use crate::lag::{Group, Report};
+use crate::status::{self, Status};
+use crate::survey;
+use crate::visibility::Visibility;
+use crate::words::size;
 use kt_client::ApiError;
 use kt_client::wording::brief;
 use kt_formats::TopicPartition;
@@ -17,12 +25,6 @@ use kt_formats::topic_name::{self, GROUP_METADATA, TRANSACTION_STATE};
 
 use super::Evidence;
 use super::acls::AclFault;
-use crate::findings::brokers::outages;
-use crate::findings::partitions::{transaction_log_fault, write_failures};
-use crate::findings::{Id, Ignored};
-use crate::lag::{self, Group, Report, Visibility};
-use crate::status::{self, Status};
-use crate::words::size;
 
 /// Half the default `max.message.bytes`, because the estimate omits the data of the assignors.
 const LARGE_METADATA_BYTES: usize = 512 * 1024;
@@ -99,7 +101,7 @@ impl OtherCause {
     pub fn failed(what: &'static str, error: &ApiError) -> Self {
         Self::CheckFailed {
             what,
-            why: lag::why(error),
+            why: survey::why(error),
         }
     }
 

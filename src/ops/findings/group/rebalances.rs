@@ -9,7 +9,8 @@
 
 use super::progress::median;
 use super::{Cause, Evidence, Next, Progress};
-use crate::lag::{self, Generation, Group};
+use crate::lag::{self, Group};
+use crate::records::commit_log::Generation;
 
 /// A loop has at least this many rebalances. Two are normal, because replacing one consumer takes two.
 pub(super) const MIN_REBALANCES: usize = 3;

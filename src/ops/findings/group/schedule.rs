@@ -6,7 +6,8 @@
 //! 14:01 has a period of one hour. It keeps its schedule until 15:15.
 
 use super::Progress;
-use crate::lag::{Generation, Group};
+use crate::lag::Group;
+use crate::records::commit_log::Generation;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Schedule {

@@ -11,8 +11,10 @@ use kt_formats::TopicPartition;
 use super::schedule::Schedule;
 use super::*;
 use crate::findings::{Id, Snapshot};
-use crate::lag::{Commit, Generation, Group, Member, PartitionLag};
+use crate::lag::{Commit, Group, PartitionLag};
+use crate::records::commit_log::Generation;
 use crate::status::Status;
+use crate::survey::Member;
 
 /// A group with one member, observed from second 90 to second 100.
 struct Case {

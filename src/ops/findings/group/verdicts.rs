@@ -15,7 +15,8 @@ use super::progress::MISSED_COMMITS;
 use super::{Cause, Evidence, Progress, diagnose, members, partition};
 use crate::findings::groups::id_of;
 use crate::findings::{Id, Ignored, Severity, Snapshot};
-use crate::lag::{self, Group, PartitionLag, Policy, Report, Verdict};
+use crate::lag::{self, Group, PartitionLag, Report, Verdict};
+use crate::lag_policy::Policy;
 use crate::status::Status;
 
 /// The default `commit.interval.ms` of Kafka Streams.

@@ -8,8 +8,8 @@ use kt_formats::check::Truth;
 
 use super::{GroupReset, ResetOffsets, Scenario};
 use crate::groups::{Groups, Topics, partitions};
-use crate::lag::Visibility;
 use crate::operations::{Error, Front, Warning};
+use crate::visibility::Visibility;
 
 /// Why a reset leaves partitions out.
 #[derive(Clone, Debug, thiserror::Error)]

@@ -28,9 +28,10 @@ use super::kinds;
 use super::overwriting::{self, Suspects};
 use super::wait::wait_until_inactive;
 use super::{Groups, Topics, partitions};
+use crate::command::Command;
 use crate::groups::{self, Kind};
 use crate::identity::Identity;
-use crate::operations::{Command, Error, Front, Operation, Progress, Warning};
+use crate::operations::{Error, Front, Operation, Progress, Warning};
 use crate::plan::Plans;
 
 /// How many groups have their requests in flight together.

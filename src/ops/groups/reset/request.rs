@@ -5,8 +5,9 @@ use std::time::Duration;
 
 use kt_formats::TopicPartition;
 
+use crate::command::Command;
 use crate::groups::{Groups, Kind, Narrowing, Topics};
-use crate::operations::{Command, Error};
+use crate::operations::Error;
 
 #[derive(Clone, Debug)]
 pub struct ResetOffsets {

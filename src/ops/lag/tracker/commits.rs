@@ -13,16 +13,16 @@
 
 use std::collections::{BTreeSet, HashSet};
 
+use crate::lag::history::Window;
+use crate::lag::{Cause, Group, PartitionLag, Report, Rules};
+use crate::records::commit_log::{CommitLog, GroupEvent, LogEntry, LogSource, TOPIC};
+use crate::survey::{self, NOT_COMMITTED, Survey};
+use crate::visibility::hidden_topics;
 use kt_client::admin::parse_topic_id;
 use kt_formats::TopicPartition;
 use tokio::time::Instant;
 
 use super::{RETRY_AFTER, TrackedGroup, Tracker};
-use crate::lag::commits::{CommitLog, GroupEvent, LogEntry, LogSource, TOPIC};
-use crate::lag::history::Window;
-use crate::lag::report::NOT_COMMITTED;
-use crate::lag::visibility::hidden_topics;
-use crate::lag::{Cause, Group, PartitionLag, Report, Rules, survey};
 
 impl TrackedGroup {
     /// Applies one entry of the log to the state of its group.
@@ -111,7 +111,7 @@ impl Tracker {
         {
             log.has_unknown_placement = true;
             let remaining = log_partitions_without_end(report);
-            survey::add_offsets(&self.admin, Some(&remaining), report).await;
+            survey::add_offsets(&self.admin, Some(&remaining), &mut report.survey).await;
             self.catch_up(report).await;
         }
 
@@ -207,16 +207,16 @@ impl Tracker {
 
     /// Looks up the topics that have aborted commits but are not in the report. A report of named groups omits a topic
     /// in which they have neither a member nor an offset.
-    async fn other_topics_with_aborts(&self, report: &Report) -> Report {
+    async fn other_topics_with_aborts(&self, report: &Report) -> Survey {
         let aborted = self.groups.values().flat_map(|state| &state.aborted);
         let unreported = aborted.filter(|tp| report.topic(&tp.topic).is_none());
         let names: BTreeSet<String> = unreported.map(|tp| tp.topic.to_string()).collect();
         if names.is_empty() {
-            return Report::default();
+            return Survey::default();
         }
 
         let found = survey::with_topics(&self.admin, Some(&names)).await;
-        found.map(|(report, _)| report).unwrap_or_default()
+        found.map(|(survey, _)| survey).unwrap_or_default()
     }
 
     /// Adds the current offsets to the windows where the log has not supplied them, and drops the rows of the

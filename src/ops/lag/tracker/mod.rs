@@ -16,6 +16,14 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use crate::Names;
+use crate::findings::{Sampling, revise_verdicts};
+use crate::identity::Identity;
+use crate::lag_policy::Policy;
+use crate::records::commit_log::{CommitLog, TOPIC};
+use crate::survey::groups::{Fetched, GroupTypes};
+use crate::survey::{self, Survey};
+use crate::visibility::Visibility;
 use kt_client::admin::{Admin, ListGroupsOptions};
 use kt_client::{ApiError, ConnectConfig};
 use kt_formats::TopicPartition;
@@ -24,14 +32,9 @@ use kt_formats::topic_name::TRANSACTION_STATE;
 use tokio::time::Instant;
 
 use self::verdicts::EarlierEnds;
-use super::commits::{CommitLog, TOPIC};
 use super::generations::Generations;
-use super::groups::{Fetched, GroupTypes};
 use super::history::{Ends, Window};
-use super::{Cause, Group, Policy, Report, Rules, Visibility, groups, survey};
-use crate::Names;
-use crate::findings::{Sampling, revise_verdicts};
-use crate::identity::Identity;
+use super::{Cause, Group, Report, Rules, groups};
 
 /// How long the tracker waits before it checks the user's permissions again.
 const RETRY_AFTER: Duration = Duration::from_secs(600);
@@ -201,12 +204,14 @@ impl Tracker {
     /// No broker responds. If only some brokers fail, the report has gaps.
     #[boxed]
     pub async fn round(&mut self) -> Result<Report, ApiError> {
-        let (mut report, fetched) = match &self.options.groups {
+        let (mut survey, fetched) = match &self.options.groups {
             Some(named) => self.fetch_named_groups(named.clone()).await?,
             None => self.fetch_all_groups().await?,
         };
 
-        groups::add(&self.admin, fetched, &self.policy, &mut report).await;
+        survey::groups::add(&self.admin, fetched, &|topic| self.policy.has_topic(topic), &mut survey).await;
+
+        let mut report = Report::of(survey);
         groups::add_rows_of_remaining_partitions(&mut report, &self.policy);
 
         // The end offsets are read after the commits, so that a commit is beyond the end only if something is wrong.
@@ -216,7 +221,7 @@ impl Tracker {
             Some(self.partitions_to_look_up(&report))
         };
         report.time_ms = chrono::Utc::now().timestamp_millis();
-        survey::add_offsets(&self.admin, needed_partitions.as_ref(), &mut report).await;
+        survey::add_offsets(&self.admin, needed_partitions.as_ref(), &mut report.survey).await;
 
         groups::refetch_offsets_below_log_start(&self.admin, &mut report).await;
         self.begin_windows(&report);
@@ -268,7 +273,7 @@ impl Tracker {
         rows.map(|row| row.partition.clone()).chain(of_log).collect()
     }
 
-    async fn fetch_all_groups(&mut self) -> Result<(Report, Fetched), ApiError> {
+    async fn fetch_all_groups(&mut self) -> Result<(Survey, Fetched), ApiError> {
         let options = ListGroupsOptions::default();
         let (metadata, visibility, listing) = tokio::join!(
             survey::with_topics(&self.admin, None),
@@ -276,35 +281,35 @@ impl Tracker {
             self.admin.list_groups(&options)
         );
 
-        let (mut report, identity) = metadata?;
-        let (names, is_complete) = groups::consuming_groups(listing?, &mut report);
+        let (mut survey, identity) = metadata?;
+        let (names, is_complete) = survey::groups::consuming_groups(listing?, &mut survey);
         let (checked_at, visibility) = visibility?;
         self.visibility = Some((checked_at, visibility));
-        report.visibility = visibility;
+        survey.visibility = visibility;
         self.forget_replaced(identity);
 
-        let fetched = groups::fetch(&self.admin, self.select_groups(names, is_complete)).await;
-        Ok((report, fetched))
+        let fetched = survey::groups::fetch(&self.admin, self.select_groups(names, is_complete)).await;
+        Ok((survey, fetched))
     }
 
     /// Fetches the named groups, and then only their topics and Kafka's internal ones. A monitor still reads all
     /// topics.
-    async fn fetch_named_groups(&mut self, names: BTreeSet<String>) -> Result<(Report, Fetched), ApiError> {
+    async fn fetch_named_groups(&mut self, names: BTreeSet<String>) -> Result<(Survey, Fetched), ApiError> {
         let names = names.into_iter().map(|name| (name, None)).collect();
         let is_complete = true;
         let names = self.select_groups(names, is_complete);
-        let (visibility, fetched) = tokio::join!(self.visibility(), groups::fetch(&self.admin, names));
+        let (visibility, fetched) = tokio::join!(self.visibility(), survey::groups::fetch(&self.admin, names));
         let (checked_at, visibility) = visibility?;
 
         let mut topics = fetched.topics();
         topics.extend([TOPIC, TRANSACTION_STATE].map(str::to_owned));
         let topics = (!self.options.is_monitor).then_some(&topics);
 
-        let (mut report, identity) = survey::with_topics(&self.admin, topics).await?;
+        let (mut survey, identity) = survey::with_topics(&self.admin, topics).await?;
         self.visibility = Some((checked_at, visibility));
-        report.visibility = visibility;
+        survey.visibility = visibility;
         self.forget_replaced(identity);
-        Ok((report, fetched))
+        Ok((survey, fetched))
     }
 
     /// Reads what has happened before this round. Takes the groups out of the report.
@@ -434,7 +439,7 @@ impl Tracker {
     /// Sets the cause of a group without rows, if ACLs may hide its rows, or if the user has named the group and it
     /// subscribes to no tracked topic.
     fn explain_missing_rows(&self, group: &mut Group, report: &Report) {
-        if report.visibility.lacks_topics {
+        if report.survey.visibility.lacks_topics {
             group.findings.of_group = Some(Cause::MayBeHidden);
         } else if self.options.groups.is_some() {
             // Idle groups without offsets are common, and harmless unless somebody expects one to consume.

@@ -13,10 +13,10 @@ use kt_formats::TopicPartition;
 use tokio::time::Instant;
 
 use super::{LOOKUPS_AT_ONCE, Tracker};
-use crate::health::lookups_at_once;
 use crate::lag::ages::{BUDGET_BYTES, look_ahead};
 use crate::lag::history::Unread;
 use crate::lag::{Group, PartitionLag, Report};
+use crate::liveness::lookups_at_once;
 
 /// A group that has advanced within this time is not stuck, however old its next record is.
 const PROGRESS_MS: i64 = 60_000;

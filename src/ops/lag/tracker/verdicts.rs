@@ -70,7 +70,7 @@ impl Tracker {
     /// Sets the lag and the verdict of every row.
     pub(super) async fn judge(&mut self, groups: &mut [Group], earlier_ends: &EarlierEnds, report: &Report) {
         // A cluster creates `__transaction_state` when a producer first uses transactions, but ACLs may hide the topic.
-        let may_have_transactions = report.visibility.lacks_topics || report.topic(TRANSACTION_STATE).is_some();
+        let may_have_transactions = report.survey.visibility.lacks_topics || report.topic(TRANSACTION_STATE).is_some();
         let new_judge = |group| {
             Judge::new(
                 group,

@@ -18,6 +18,7 @@ mod wording;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::survey::{self, GroupOffset, Survey};
 use kt_client::admin::Admin;
 use kt_client::wording::list;
 use kt_formats::boxed;
@@ -25,7 +26,6 @@ use serde::{Deserialize, Serialize};
 
 use self::risk::Risk;
 use super::{Edit, Resource};
-use crate::lag::{self, PartitionLag, Report};
 
 /// With a retention below this, even the newest records are deleted soon. Such a value is often meant as seconds.
 pub const IMMINENT_MS: i64 = 3_600_000;
@@ -97,7 +97,7 @@ impl Threat {
     }
 
     /// The threatened offsets of a partition. `None` if they are unknown.
-    fn offsets(&self, number: i32, partition: &lag::Partition) -> Option<std::ops::Range<i64>> {
+    fn offsets(&self, number: i32, partition: &survey::Partition) -> Option<std::ops::Range<i64>> {
         let Some(by_partition) = &self.first_kept else {
             return Some(partition.start?..partition.end?);
         };
@@ -109,9 +109,9 @@ impl Threat {
     }
 
     /// Counts the threatened records. `None` if the count is unknown for any partition.
-    fn records(&self, report: &Report) -> Option<i64> {
+    fn records(&self, survey: &Survey) -> Option<i64> {
         let mut records = 0;
-        for (number, partition) in (0..).zip(&report.topic(&self.topic)?.partitions) {
+        for (number, partition) in (0..).zip(&survey.topic(&self.topic)?.partitions) {
             let offsets = self.offsets(number, partition)?;
             records += (offsets.end - offsets.start).max(0);
         }
@@ -119,8 +119,8 @@ impl Threat {
     }
 
     /// Whether a group has yet to consume any threatened record. `rows` are its partitions of this topic, in order.
-    fn is_unread(&self, report: &Report, rows: &[PartitionLag]) -> bool {
-        let partitions = report
+    fn is_unread(&self, survey: &Survey, rows: &[GroupOffset]) -> bool {
+        let partitions = survey
             .topic(&self.topic)
             .into_iter()
             .flat_map(|topic| &topic.partitions);
@@ -135,36 +135,36 @@ impl Threat {
     }
 
     /// Extends the threat to all records of the topic. Returns how many that adds, if it is known to add any.
-    fn extend_to_all(&mut self, report: &Report) -> Option<i64> {
-        let records_before = self.records(report);
+    fn extend_to_all(&mut self, survey: &Survey) -> Option<i64> {
+        let records_before = self.records(survey);
         self.first_kept = None;
 
-        let added = self.records(report)? - records_before?;
+        let added = self.records(survey)? - records_before?;
         (added > 0).then_some(added)
     }
 
-    /// Counts the records and finds their readers. `report` has the offsets and the groups, if they could be read.
-    fn into_loss(mut self, report: Option<&Report>) -> Loss {
+    /// Counts the records and finds their readers. `survey` has the offsets and the groups, if they could be read.
+    fn into_loss(mut self, survey: Option<&Survey>) -> Loss {
         let mut loss = Loss::default();
 
-        if let Some(report) = report {
-            loss.records = self.records(report);
-            loss.are_readers_known = report.knows_all_groups();
+        if let Some(survey) = survey {
+            loss.records = self.records(survey);
+            loss.are_readers_known = survey.knows_all_groups();
 
             // With such a short retention, the remaining records expire soon, too. So a group that has not read
             // them belongs in `unread_by` as well.
             if matches!(self.cause, Cause::RetentionMs(ms) if ms < IMMINENT_MS) {
-                loss.soon_after = self.extend_to_all(report);
+                loss.soon_after = self.extend_to_all(survey);
             }
 
-            for group in &report.groups {
+            for group in &survey.groups {
                 let rows = rows_of_topic(&group.partitions, &self.topic);
                 if rows.is_empty() {
                     continue;
                 }
 
                 loss.readers.push(group.name.clone());
-                if self.is_unread(report, rows) {
+                if self.is_unread(survey, rows) {
                     loss.unread_by.push(group.name.clone());
                 }
             }
@@ -179,7 +179,7 @@ impl Threat {
 }
 
 /// Selects one topic's entries among the partitions of a group, which are sorted by topic.
-fn rows_of_topic<'a>(rows: &'a [PartitionLag], topic: &str) -> &'a [PartitionLag] {
+fn rows_of_topic<'a>(rows: &'a [GroupOffset], topic: &str) -> &'a [GroupOffset] {
     let start = rows.partition_point(|row| *row.partition.topic < *topic);
     let end = rows.partition_point(|row| *row.partition.topic <= *topic);
     &rows[start..end]
@@ -203,18 +203,18 @@ pub async fn of(admin: &Admin, edits: &[Edit]) -> Vec<Loss> {
     let mut topics: BTreeSet<String> = threats.iter().map(|threat| threat.topic.clone()).collect();
     // The empty name stands for a threat to no particular topic.
     topics.remove("");
-    let report = if topics.is_empty() {
+    let survey = if topics.is_empty() {
         None
     } else {
-        lag::of_topics(admin, topics).await.ok()
+        survey::of_topics(admin, topics).await.ok()
     };
 
     // Only the offsets show which of a topic's records a new retention removes.
-    if let Some(report) = &report {
-        retention::narrow(admin, report, &mut threats).await;
+    if let Some(survey) = &survey {
+        retention::narrow(admin, survey, &mut threats).await;
     }
 
-    let losses = threats.into_iter().map(|threat| threat.into_loss(report.as_ref()));
+    let losses = threats.into_iter().map(|threat| threat.into_loss(survey.as_ref()));
 
     // A deletion is listed even if it removes no record, so that `differences` can notice records that arrive later.
     losses
@@ -231,9 +231,9 @@ pub(super) async fn eventual(admin: &Admin, edits: &[Edit]) -> Vec<Loss> {
     }
 
     let topics: BTreeSet<String> = threats.iter().map(|threat| threat.topic.clone()).collect();
-    let report = lag::of_topics(admin, topics).await.ok();
+    let survey = survey::of_topics(admin, topics).await.ok();
 
-    let losses = threats.into_iter().map(|threat| threat.into_loss(report.as_ref()));
+    let losses = threats.into_iter().map(|threat| threat.into_loss(survey.as_ref()));
     losses.filter(|loss| loss.records != Some(0)).collect()
 }
 

@@ -27,8 +27,8 @@ use super::settings::{
 };
 use super::wording::HIDDEN_POLICY;
 use super::{Cause, IMMINENT_MS, Threat};
-use crate::lag::Report;
 use crate::plan::State;
+use crate::survey::Survey;
 use crate::writes::looks_compacted;
 
 /// The number of topics per DescribeConfigs request. The configs of a topic take about 10 kB with their synonyms.
@@ -215,11 +215,11 @@ fn parse_limit(text: &str) -> i64 {
 }
 
 /// Limits the threats of retention to the records that are too old, and to the partitions that are too large.
-pub(super) async fn narrow(admin: &Admin, report: &Report, threats: &mut [Threat]) {
-    let (kept_from, sizes) = tokio::join!(first_kept_offsets(admin, report, threats), sizes(admin, threats));
+pub(super) async fn narrow(admin: &Admin, survey: &Survey, threats: &mut [Threat]) {
+    let (kept_from, sizes) = tokio::join!(first_kept_offsets(admin, survey, threats), sizes(admin, threats));
 
     for threat in threats {
-        let partitions = partitions_of(report, &threat.topic);
+        let partitions = partitions_of(survey, &threat.topic);
 
         match threat.cause {
             Cause::RetentionMs(ms) => {
@@ -228,7 +228,7 @@ pub(super) async fn narrow(admin: &Admin, report: &Report, threats: &mut [Threat
 
                 // No record has expired yet, but with such a short retention, all of them will soon. So the
                 // threat is not narrowed, and covers all records again.
-                if ms < IMMINENT_MS && threat.records(report) == Some(0) {
+                if ms < IMMINENT_MS && threat.records(survey) == Some(0) {
                     threat.first_kept = None;
                 }
             }
@@ -247,24 +247,24 @@ pub(super) async fn narrow(admin: &Admin, report: &Report, threats: &mut [Threat
     }
 }
 
-fn partitions_of<'a>(report: &'a Report, topic: &str) -> impl Iterator<Item = TopicPartition> + use<'a> {
-    report
+fn partitions_of<'a>(survey: &'a Survey, topic: &str) -> impl Iterator<Item = TopicPartition> + use<'a> {
+    survey
         .topic(topic)
         .into_iter()
-        .flat_map(crate::lag::Topic::topic_partitions)
+        .flat_map(crate::survey::Topic::topic_partitions)
 }
 
 /// Finds the first offset of each partition that the new `retention.ms` keeps, or `NOTHING_KEPT` if it keeps none.
 /// Brokers delete segments in order, so the first record that is new enough protects all later ones.
-async fn first_kept_offsets(admin: &Admin, report: &Report, threats: &[Threat]) -> HashMap<TopicPartition, i64> {
+async fn first_kept_offsets(admin: &Admin, survey: &Survey, threats: &[Threat]) -> HashMap<TopicPartition, i64> {
     let mut lookups = Vec::new();
     for threat in threats {
         if let Cause::RetentionMs(ms) = threat.cause {
             let oldest_kept = OffsetSpec::Timestamp((now_ms() - ms).max(0));
-            lookups.extend(partitions_of(report, &threat.topic).map(|partition| (partition, oldest_kept)));
+            lookups.extend(partitions_of(survey, &threat.topic).map(|partition| (partition, oldest_kept)));
         }
     }
-    lookups.retain(|(partition, _)| report.partition(partition).is_some_and(|state| state.end.is_some()));
+    lookups.retain(|(partition, _)| survey.partition(partition).is_some_and(|state| state.end.is_some()));
 
     let mut offsets = HashMap::new();
     for (partition, found) in admin.list_offsets(&lookups, IsolationLevel::ReadUncommitted).await {
@@ -275,7 +275,7 @@ async fn first_kept_offsets(admin: &Admin, report: &Report, threats: &[Threat]) 
 
     // Compaction leaves offsets without records. If the first kept record is the partition's first, none is lost.
     lookups.retain(|(partition, _)| {
-        let start = report.partition(partition).and_then(|state| state.start);
+        let start = survey.partition(partition).and_then(|state| state.start);
         offsets
             .get(partition)
             .is_some_and(|&kept| kept != NOTHING_KEPT && Some(kept) > start)

@@ -36,8 +36,8 @@ use super::planner::Move;
 use super::replicas::Assignment;
 use super::state::{ClusterState, Liveness};
 use super::{control, phases, survey};
+use crate::command::Command;
 use crate::identity::Identity;
-use crate::operations::Command;
 use crate::plan::Gate;
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);

@@ -16,11 +16,11 @@ use tokio::time::{Instant, sleep};
 
 use super::step::{Obstacle, Step, next_step};
 use super::{Mover, REQUEST_TIMEOUT, Stop};
-use crate::lag::sees_topics_on;
 use crate::reassign::cordons::Cordons;
 use crate::reassign::planner::Move;
 use crate::reassign::state::{ClusterState, Liveness};
 use crate::reassign::{control, survey, throttles};
+use crate::visibility::sees_topics_on;
 
 /// How long the cluster may fail to respond, as during a controller election.
 const OUTAGE_LIMIT: Duration = Duration::from_secs(60);

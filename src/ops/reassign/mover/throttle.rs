@@ -22,7 +22,7 @@ use kt_formats::wire::ErrorCode;
 
 use super::{Mover, REQUEST_TIMEOUT, Stop};
 use crate::configs::changes::{AlterConfigs, Found, Setting};
-use crate::health::answer_limit;
+use crate::liveness::answer_limit;
 use crate::plan::{Change, Outcome, Plan, Resource};
 use crate::reassign::control::merge_throttled_replicas;
 use crate::reassign::memo::SavedThrottle;

@@ -8,7 +8,7 @@ use kt_frame::cluster::{Access, Session};
 use kt_frame::definition::{Command, Verb};
 use kt_frame::ui::table::{self, Column, Shape, Sheet};
 use kt_frame::{CliResult, Ui};
-use kt_ops::health;
+use kt_ops::liveness;
 use serde_json::{Value, json};
 
 use super::ids::{BrokerArgs, IDS};
@@ -67,7 +67,7 @@ impl Verb for Args {
 }
 
 async fn add_states(admin: &Admin, ids: &[i32], rows: &mut [Value]) {
-    let quick_admin = admin.with_timeout(health::answer_limit(admin)).once();
+    let quick_admin = admin.with_timeout(liveness::answer_limit(admin)).once();
     let cordoned = quick_admin.cordoned_brokers(ids).await;
 
     for row in rows {

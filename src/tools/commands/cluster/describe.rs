@@ -6,7 +6,7 @@ use kt_frame::cluster::{Access, Session};
 use kt_frame::definition::{Command, Verb};
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliResult, Ui};
-use kt_ops::lag;
+use kt_ops::survey;
 use serde_json::json;
 
 use kt_frame::ui::changes;
@@ -51,7 +51,7 @@ impl Verb for Args {
 }
 
 async fn describe(ui: &mut Ui, admin: &Admin) -> CliResult {
-    let mut cluster = lag::metadata(admin).await?;
+    let mut cluster = survey::metadata(admin).await?;
 
     // With KRaft, the controller in the metadata is a random broker.
     let controller = match admin
@@ -69,15 +69,15 @@ async fn describe(ui: &mut Ui, admin: &Admin) -> CliResult {
 
     cluster.brokers.sort_by_key(|broker| broker.id);
     let address = |broker: &NodeInfo| format!("{}@{}:{}", broker.id, broker.host, broker.port);
-    let total = |count: fn(&lag::Topic) -> usize| cluster.topics.iter().map(count).sum::<usize>();
+    let total = |count: fn(&survey::Topic) -> usize| cluster.topics.iter().map(count).sum::<usize>();
 
     let row = json!({
         "cluster_id": cluster.cluster_id,
         "controller": controller,
         "topics": cluster.topics.len(),
         "partitions": total(|topic| topic.partitions.len()),
-        "under_replicated": total(lag::Topic::under_replicated),
-        "offline": total(lag::Topic::offline),
+        "under_replicated": total(survey::Topic::under_replicated),
+        "offline": total(survey::Topic::offline),
         "brokers": cluster.brokers.iter().map(address).collect::<Vec<_>>(),
     });
     Sheet::of(&SUMMARY, [row]).print(ui)

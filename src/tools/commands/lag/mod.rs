@@ -15,8 +15,8 @@ use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::ui::{Format, live};
 use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::findings::Sampling;
-use kt_ops::lag::{self, Group, Report, Tracker, Visibility};
-use kt_ops::rows;
+use kt_ops::lag::{self, Group, Report, Tracker};
+use kt_ops::visibility::Visibility;
 
 use crate::front::expand_groups;
 
@@ -169,7 +169,7 @@ pub async fn run(ui: &mut Ui, session: &Session, mut args: Args) -> CliResult {
         tokio::time::sleep(interval).await;
         report = round().await?;
     }
-    let mut visibility = report.visibility;
+    let mut visibility = report.survey.visibility;
     visibility.lacks_groups &= args.groups.is_empty();
     visibility.caveat().map(|caveat| ui.print_err(caveat)).transpose()?;
     if let Some(skipped) = lag::skipped_ages(&report.groups) {
@@ -180,7 +180,7 @@ pub async fn run(ui: &mut Ui, session: &Session, mut args: Args) -> CliResult {
         ui.stop_at_closed_pipe();
         loop {
             sheet(ui, &report, args.partitions).print(ui)?;
-            report.gaps.iter().try_for_each(|gap| ui.print_err(gap))?;
+            report.survey.gaps.iter().try_for_each(|gap| ui.print_err(gap))?;
             ui.flush()?;
             tokio::time::sleep(watch_interval).await;
             report = round().await?;
@@ -211,7 +211,7 @@ pub async fn run(ui: &mut Ui, session: &Session, mut args: Args) -> CliResult {
 
 /// Why the exit code is 1, in a line each.
 fn problems(report: &Report, args: &Args) -> Vec<String> {
-    let mut problems = report.gaps.clone();
+    let mut problems = report.survey.gaps.clone();
     let mut add = |what: &str, names: Vec<&String>| {
         problems.extend((!names.is_empty()).then(|| format!("{what}: {}", brief(&names))));
     };
@@ -248,11 +248,11 @@ fn sheet(ui: &Ui, report: &Report, by_partition: bool) -> Sheet {
     if by_partition {
         return Sheet::of(
             &PARTITIONS,
-            groups.flat_map(|group| rows::partition_lags(group, now_ms)),
+            groups.flat_map(|group| lag::rows::partition_lags(group, now_ms)),
         );
     }
 
-    let mut sheet = Sheet::of(&GROUPS, groups.map(|group| rows::group_lag(group, now_ms)));
+    let mut sheet = Sheet::of(&GROUPS, groups.map(|group| lag::rows::group_lag(group, now_ms)));
 
     let repeats_lag = report.groups.iter().all(|group| group.known_lag() == group.lag());
     if repeats_lag && matches!(ui.format(), Format::Table | Format::Kafka) {

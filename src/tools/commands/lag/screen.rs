@@ -83,7 +83,7 @@ impl Rounds for Screen {
         let problem = match round {
             Ok(report) => {
                 self.report = report;
-                self.report.gaps.first().cloned()
+                self.report.survey.gaps.first().cloned()
             }
             Err(e) => {
                 self.report.groups.iter_mut().for_each(|group| {

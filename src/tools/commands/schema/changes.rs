@@ -3,7 +3,7 @@
 use kt_frame::cluster::Session;
 use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::apply::schemas::registration;
-use kt_ops::journal::Origin;
+use kt_ops::origin::Origin;
 use kt_ops::plan::{Edit, Resource, State};
 use kt_ops::subjects;
 use kt_schemas::client::{Client, ClientError, SchemaText, Setting};

@@ -15,7 +15,7 @@ use kt_frame::definition::{self, Effect, Runtime, Subcommand, Verb};
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliResult, Ui};
 use kt_lines::format::proto;
-use kt_ops::rows;
+use kt_ops::subjects;
 use kt_schemas::SchemaType;
 use kt_schemas::client::{Client, SchemaText, Setting};
 use kt_schemas::framing::SchemaId;
@@ -232,7 +232,7 @@ pub fn run(ui: &mut Ui, session: &Session, command: Command, registry: &Registry
     match command {
         Command::List { deleted } => {
             let latest = registry.client(ui, session)?.latest(deleted)?;
-            Sheet::of(&SUBJECTS, latest.iter().map(rows::subject)).print(ui)
+            Sheet::of(&SUBJECTS, latest.iter().map(subjects::subject_row)).print(ui)
         }
         Command::Get { subject, version, id } => {
             get(ui, &registry.client(ui, session)?, subject.as_deref(), &version, id)
@@ -336,11 +336,14 @@ fn get(ui: &mut Ui, client: &Client, subject: Option<&str>, version: &str, id: O
     let (row, schema) = match id {
         Some(id) => {
             let schema = client.text(&SchemaId::Id(id))?;
-            (rows::schema(None, id, &schema), schema)
+            (subjects::schema_row(None, id, &schema), schema)
         }
         None => {
             let found = client.version(subject.unwrap_or_default(), version)?;
-            (rows::schema(Some(&found), found.id, &found.schema), found.schema)
+            (
+                subjects::schema_row(Some(&found), found.id, &found.schema),
+                found.schema,
+            )
         }
     };
     let row = table::values(row);

@@ -17,7 +17,7 @@ use kt_frame::definition::{Command, Effect, Verb};
 use kt_frame::ui::{Format, edits, live};
 use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::findings::{self, Id, Ignored, Snapshot};
-use kt_ops::health;
+use kt_ops::liveness;
 use kt_ops::status::{self, Status};
 
 pub use report::STATUS;
@@ -113,7 +113,7 @@ pub async fn run(ui: &mut Ui, session: &Session, args: Args) -> CliResult {
     if args.connect_url.is_some() || workers::known_url(&choice).is_some() {
         let connect = Connect::choose(ui, &choice, args.connect_url.as_deref(), session.options().is_given())?;
         workers = Some(Arc::new(
-            connect.workers.limited_to(health::ANSWER_LIMIT).telling(|_| {}),
+            connect.workers.limited_to(liveness::ANSWER_LIMIT).telling(|_| {}),
         ));
     }
     let target = choice.open(ui, session, Access::Read)?;

@@ -4,8 +4,8 @@ use std::cmp::Reverse;
 use std::sync::Arc;
 
 use kt_client::admin::{ConfigEntry, ResourceType};
+use kt_ops::command::Command;
 use kt_ops::lag::Report;
-use kt_ops::operations::Command;
 use kt_ops::status::Status;
 use maud::{Html, html};
 

@@ -7,9 +7,9 @@ use std::collections::BTreeMap;
 
 use kt_client::admin::ConfigEntry;
 use kt_ops::broker_load::BrokerLoad;
-use kt_ops::health::Quorum;
+use kt_ops::command::Command;
 use kt_ops::lag::Report;
-use kt_ops::operations::Command;
+use kt_ops::liveness::Quorum;
 use kt_ops::status::Status;
 use kt_ops::status::disks::Disk;
 use maud::{Html, html};
@@ -147,7 +147,7 @@ fn leader_counts(status: &Status, report: &Report) -> BTreeMap<i32, usize> {
         .chain(&status.missing_brokers);
     let mut counts: BTreeMap<i32, usize> = ids.map(|id| (*id, 0)).collect();
 
-    let partitions = report.topics.iter().flat_map(|topic| &topic.partitions);
+    let partitions = report.survey.topics.iter().flat_map(|topic| &topic.partitions);
     for leader in partitions.filter_map(|p| p.leader) {
         *counts.entry(leader).or_default() += 1;
     }

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use kt_java::deserialize::Deserializer;
+use kt_ops::command::Command;
 use kt_ops::connect::stored::HideSecrets;
-use kt_ops::operations::Command;
 use kt_ops::records::path::Part;
 use kt_ops::records::{Decoder, DecodingWarning, Fit, Received, Selection, Spelling, json};
 use parking_lot::Mutex;

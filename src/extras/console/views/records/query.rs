@@ -2,7 +2,7 @@
 
 use kt_client::net::metadata::is_other_topic;
 use kt_formats::TopicPartition;
-use kt_ops::operations::Command;
+use kt_ops::command::Command;
 use kt_ops::records::search::{Order, Search};
 use kt_ops::records::{Filter, Gap, LeaderTimeouts, Partitions, Selection, Span, Times, Topics, scan};
 use tokio::sync::OwnedSemaphorePermit;

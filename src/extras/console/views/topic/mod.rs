@@ -9,11 +9,11 @@ mod schemas;
 use std::collections::BTreeSet;
 
 use kt_client::admin::{AclBinding, NodeInfo};
+use kt_ops::command::Command;
 use kt_ops::lag::{self, Report};
-use kt_ops::operations::Command;
-use kt_ops::rows;
 use kt_ops::topics::description::Topic;
 use kt_ops::topics::details;
+use kt_ops::{rows, survey};
 use maud::{Html, html};
 
 use crate::cache::Cache;
@@ -128,8 +128,8 @@ fn details(visit: &Visit, topic: &Topic, seen: &Seen) -> Html {
 
     let place = seen
         .whole()
-        .and_then(|report| report.topics.iter().position(|topic| *topic.name == **name));
-    let watched = seen.whole().zip(place).map(|(report, n)| &report.topics[n]);
+        .and_then(|report| report.survey.topics.iter().position(|topic| *topic.name == **name));
+    let watched = seen.whole().zip(place).map(|(report, n)| &report.survey.topics[n]);
 
     let offline = all.iter().filter(|p| p.leader.is_none()).count();
     let lagging = all.iter().filter(|p| p.isr.len() < p.replicas.len()).count();
@@ -142,7 +142,7 @@ fn details(visit: &Visit, topic: &Topic, seen: &Seen) -> Html {
                 @else if lagging > 0 { small { (amount(lagging)) " not in sync" } }
             }),
             ("Replicas", known(all.first().map(|first| topic.replication_factor(first)))),
-            ("Records", number(watched.and_then(lag::Topic::offsets))),
+            ("Records", number(watched.and_then(survey::Topic::offsets))),
             ("Size", parts::size(seen.sizes.get(name).copied())),
             ("Rate", parts::rate(place.and_then(|n| *seen.rates.get(n)?))),
             ("Retention", known(retention(topic))),
@@ -153,7 +153,7 @@ fn details(visit: &Visit, topic: &Topic, seen: &Seen) -> Html {
     }
 }
 
-fn partitions(visit: &Visit, topic: &Topic, watched: Option<&lag::Topic>) -> Html {
+fn partitions(visit: &Visit, topic: &Topic, watched: Option<&survey::Topic>) -> Html {
     let (name, all) = (&topic.description.name, &topic.description.partitions);
     let ids = |nodes: &[NodeInfo]| Vec::from_iter(nodes.iter().map(|node| node.id));
     let brokers = Vec::from_iter(BTreeSet::from_iter(all.iter().flat_map(|p| ids(&p.replicas))));

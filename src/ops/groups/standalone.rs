@@ -16,8 +16,8 @@ use kt_client::admin::{Admin, GroupDescription, GroupOffsets, GroupState, parse_
 use kt_formats::TopicPartition;
 use tokio::time::{Instant, sleep, timeout_at};
 
-use super::commits::{CommitLog, GroupEvent, LogEntry, LogSource, TOPIC, partition_of};
-use super::survey;
+use crate::records::commit_log::{CommitLog, GroupEvent, LogEntry, LogSource, TOPIC, partition_of};
+use crate::survey;
 
 /// The default of `auto.commit.interval.ms`, and a margin.
 const AUTO_COMMIT_MS: i64 = 6_000;

@@ -7,6 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+use crate::records::commit_log::Generation;
 use kt_formats::TopicPartition;
 
 use super::Verdict;
@@ -50,18 +51,6 @@ pub struct Findings {
     pub lacks_next_record: bool,
     /// The partitions whose next unread record was not fetched, because a round limits how much it downloads.
     pub skipped_ages: BTreeSet<TopicPartition>,
-}
-
-/// The outcome of a rebalance.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Generation {
-    pub time_ms: i64,
-    pub members: usize,
-    /// The largest `max.poll.interval.ms` among the members.
-    pub max_poll_interval_ms: Option<i64>,
-    /// Whether the group is known to have had no members before.
-    pub(crate) is_first: bool,
 }
 
 /// The reason for a verdict.

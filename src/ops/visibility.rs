@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use kt_client::admin::{AclOperation, AclResourceType, Admin, DescribeClusterOptions};
+use kt_client::admin::{AclBinding, AclBindingFilter, AclOperation, AclResourceType, Admin, DescribeClusterOptions};
 use kt_client::wording::brief;
 use kt_client::{ApiError, topic_name};
 use kt_formats::boxed;
@@ -11,7 +11,6 @@ use kt_formats::check::Truth;
 use kt_formats::topic_name::CLUSTER_METADATA;
 use kt_formats::wire::ErrorCode;
 
-use crate::acls::changes::all_acls;
 use crate::identity;
 
 /// A name that no real topic or group is likely to have. Only a permission on all topics, or on all groups, covers it.
@@ -133,6 +132,16 @@ impl Visibility {
     }
 }
 
+/// Lists all ACLs of a cluster.
+///
+/// # Errors
+/// The cluster does not describe them.
+#[boxed]
+pub async fn all_acls(admin: &Admin) -> Result<BTreeSet<AclBinding>, ApiError> {
+    let acls = admin.describe_acls(&AclBindingFilter::default()).await?;
+    Ok(acls.into_iter().collect())
+}
+
 /// Returns the topics among `names` that the user is not authorized to describe.
 pub(crate) async fn hidden_topics(admin: &Admin, names: &BTreeSet<String>) -> Result<BTreeSet<String>, ApiError> {
     if names.is_empty() {
@@ -157,7 +166,7 @@ pub(crate) fn allows(operations: i32, operation: AclOperation) -> bool {
 /// Log directories name every topic, so they also reveal one that a Deny rule hides. Managed clusters do not show them.
 pub(crate) async fn sees_topics_on(admin: &Admin, brokers: &[i32], matters: impl Fn(&str) -> bool) -> Truth {
     let dirs = admin
-        .with_timeout(crate::health::answer_limit(admin))
+        .with_timeout(crate::liveness::answer_limit(admin))
         .describe_log_dirs(brokers)
         .await;
 

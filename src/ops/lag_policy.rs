@@ -25,11 +25,11 @@ impl std::fmt::Debug for Policy {
 }
 
 impl Policy {
-    pub(super) fn has_group(&self, name: &str) -> bool {
+    pub fn has_group(&self, name: &str) -> bool {
         self.groups.as_ref().is_none_or(|matches| matches(name))
     }
 
-    pub(super) fn has_topic(&self, name: &str) -> bool {
+    pub fn has_topic(&self, name: &str) -> bool {
         self.topics.as_ref().is_none_or(|matches| matches(name))
     }
 }
@@ -49,7 +49,7 @@ impl std::fmt::Debug for PerGroup {
 }
 
 impl PerGroup {
-    pub(crate) fn of(&self, group: &str) -> Option<i64> {
+    pub fn of(&self, group: &str) -> Option<i64> {
         let found = self.named.iter().find(|(matches, _)| matches(group));
         found.map(|(_, value)| *value).or(self.otherwise)
     }

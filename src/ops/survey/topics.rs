@@ -1,11 +1,10 @@
-//! Reads the brokers, the topics and their start and end offsets into a [`Report`]. The lag tracker does this in each
-//! polling round.
+//! Reads the brokers, the topics and their start and end offsets.
 //!
-//! A broker that does not respond costs one timeout. Its offsets stay `None`, and the report gets a *gap*: a sentence
-//! that says what could not be read.
+//! A broker that does not respond costs one timeout. Its offsets stay `None`, and the survey gets a gap.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures_util::future::join_all;
 use kt_client::ApiError;
@@ -14,60 +13,56 @@ use kt_client::wording::{brief, obstacle};
 use kt_formats::wire::ErrorCode;
 use kt_formats::{TopicPartition, boxed, topic_name};
 
-use super::{Partition, Policy, Report, Topic, Visibility, groups};
-use crate::health::lookups_at_once;
+use super::{Partition, Survey, Topic, groups};
 use crate::identity::{self, Identity};
+use crate::liveness::lookups_at_once;
+use crate::visibility::Visibility;
 
 /// Each partition takes more than a kilobyte of memory while its request is in flight.
 const PARTITIONS_PER_REQUEST: usize = 2000;
+/// How long [`of_topics`] waits for each response.
+const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The brokers and topics, without offsets.
-pub async fn metadata(admin: &Admin) -> Result<Report, ApiError> {
-    let (report, _identity) = with_topics(admin, None).await?;
-    Ok(report)
+pub async fn metadata(admin: &Admin) -> Result<Survey, ApiError> {
+    let (survey, _identity) = with_topics(admin, None).await?;
+    Ok(survey)
 }
 
 /// The offsets of these topics, and the groups that read them, without their lags.
 #[boxed]
-pub async fn of_topics(admin: &Admin, topics: BTreeSet<String>) -> Result<Report, ApiError> {
-    let admin = &admin.with_timeout(admin.timeout().min(super::Options::default().limit));
+pub async fn of_topics(admin: &Admin, topics: BTreeSet<String>) -> Result<Survey, ApiError> {
+    let admin = &admin.with_timeout(admin.timeout().min(TIMEOUT));
 
-    let (mut report, _) = with_topics(admin, Some(&topics)).await?;
+    let (mut survey, _) = with_topics(admin, Some(&topics)).await?;
 
-    report.visibility = Visibility::of(admin).await?;
-    let chosen = report.topics.iter().filter(|topic| topics.contains(&*topic.name));
+    survey.visibility = Visibility::of(admin).await?;
+    let chosen = survey.topics.iter().filter(|topic| topics.contains(&*topic.name));
     let selected: HashSet<TopicPartition> = chosen.flat_map(Topic::topic_partitions).collect();
-    let policy = Policy {
-        topics: Some(Box::new(move |topic| topics.contains(topic))),
-        ..Policy::default()
-    };
 
     let listed = admin.list_groups(&ListGroupsOptions::default()).await?;
-    let (consuming, _) = groups::consuming_groups(listed, &mut report);
+    let (consuming, _) = groups::consuming_groups(listed, &mut survey);
     let fetched = groups::fetch(admin, consuming).await;
-    groups::add(admin, fetched, &policy, &mut report).await;
+    groups::add(admin, fetched, &|topic| topics.contains(topic), &mut survey).await;
 
-    add_offsets(admin, Some(&selected), &mut report).await;
-    Ok(report)
+    add_offsets(admin, Some(&selected), &mut survey).await;
+    Ok(survey)
 }
 
 /// The partitions of these topics with their offsets, and no groups.
-pub(crate) async fn offsets_of_topics(admin: &Admin, topics: &BTreeSet<String>) -> Result<Report, ApiError> {
-    let (mut report, _) = with_topics(admin, Some(topics)).await?;
-    report.topics.retain(|topic| topics.contains(&*topic.name));
+pub async fn offsets_of_topics(admin: &Admin, topics: &BTreeSet<String>) -> Result<Survey, ApiError> {
+    let (mut survey, _) = with_topics(admin, Some(topics)).await?;
+    survey.topics.retain(|topic| topics.contains(&*topic.name));
 
-    add_offsets(admin, None, &mut report).await;
-    Ok(report)
+    add_offsets(admin, None, &mut survey).await;
+    Ok(survey)
 }
 
 /// The brokers, and those of these topics that exist. `None` stands for all topics. The [`Identity`] has the
 /// cluster id and the topic ids.
 ///
-/// If one of the names is an internal topic and the cluster has no topic ids, the report has all topics.
-pub(super) async fn with_topics(
-    admin: &Admin,
-    names: Option<&BTreeSet<String>>,
-) -> Result<(Report, Identity), ApiError> {
+/// If one of the names is an internal topic and the cluster has no topic ids, the survey has all topics.
+pub async fn with_topics(admin: &Admin, names: Option<&BTreeSet<String>>) -> Result<(Survey, Identity), ApiError> {
     // Brokers without topic ids create an internal topic when a Metadata request names it. A request for all
     // topics avoids that.
     let has_internal = names.into_iter().flatten().any(|name| topic_name::is_internal(name));
@@ -89,11 +84,11 @@ pub(super) async fn with_topics(
         rack: broker.rack.as_ref().map(ToString::to_string),
         is_fenced: false,
     });
-    let mut report = Report {
+    let mut survey = Survey {
         cluster_id: response.cluster_id.as_ref().map(ToString::to_string),
         controller: Some(response.controller_id.0).filter(|id| *id >= 0),
         brokers: brokers.collect(),
-        ..Report::default()
+        ..Survey::default()
     };
 
     for topic in response.topics {
@@ -110,18 +105,18 @@ pub(super) async fn with_topics(
                 partition.in_sync = described.isr_nodes.len();
             }
         }
-        report.topics.push(Topic {
+        survey.topics.push(Topic {
             name: Arc::from(name.as_str()),
             partitions,
         });
     }
 
-    report.brokers.sort_by_key(|broker| broker.id);
-    report.topics.sort_by(|a, b| a.name.cmp(&b.name));
-    Ok((report, identity))
+    survey.brokers.sort_by_key(|broker| broker.id);
+    survey.topics.sort_by(|a, b| a.name.cmp(&b.name));
+    Ok((survey, identity))
 }
 
-/// Words an error as the reason for a gap in the report.
+/// Words an error as the reason for a gap in the survey.
 pub fn why(e: &ApiError) -> String {
     if e.is_retriable() {
         obstacle(e)
@@ -163,11 +158,11 @@ async fn bounds(admin: &Admin, partitions: &[TopicPartition]) -> Vec<Bounds> {
     results
 }
 
-/// Adds the start and end offsets of the `selected` partitions to the report. `None` selects all partitions.
-pub async fn add_offsets(admin: &Admin, selected: Option<&HashSet<TopicPartition>>, report: &mut Report) {
+/// Adds the start and end offsets of the `selected` partitions to the survey. `None` selects all partitions.
+pub async fn add_offsets(admin: &Admin, selected: Option<&HashSet<TopicPartition>>, survey: &mut Survey) {
     let mut by_leader = BTreeMap::<i32, Vec<TopicPartition>>::new();
     let mut offline = Vec::new();
-    for topic in &report.topics {
+    for topic in &survey.topics {
         for (number, partition) in (0..).zip(&topic.partitions) {
             let tp = TopicPartition::new(topic.name.clone(), number);
             let is_selected = selected.is_none_or(|selected| selected.contains(&tp));
@@ -186,7 +181,7 @@ pub async fn add_offsets(admin: &Admin, selected: Option<&HashSet<TopicPartition
     let mut failed = Vec::new();
     let mut first_error = None;
     for (tp, bounds) in by_leader.values().flatten().zip(responses.into_iter().flatten()) {
-        match (bounds, report.partition_mut(tp)) {
+        match (bounds, survey.partition_mut(tp)) {
             (Ok(bounds), Some(partition)) => {
                 partition.start = Some(bounds.start);
                 partition.end = Some(bounds.end);
@@ -201,12 +196,12 @@ pub async fn add_offsets(admin: &Admin, selected: Option<&HashSet<TopicPartition
 
     failed.sort();
     if let Some(e) = first_error {
-        report.add_gap(
+        survey.add_gap(
             format!("the end offset of {} is not known: {}", brief(&failed), why(&e)),
             &e,
         );
     }
     if !offline.is_empty() {
-        report.gaps.push(format!("there is no leader for {}", brief(&offline)));
+        survey.gaps.push(format!("there is no leader for {}", brief(&offline)));
     }
 }

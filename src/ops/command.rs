@@ -2,7 +2,7 @@
 
 use std::fmt::{self, Display};
 
-use crate::journal::Origin;
+use crate::origin::Origin;
 use crate::words::shell_word;
 
 /// Every word that comes from outside is quoted for a shell.

@@ -22,8 +22,7 @@ use kt_java::hash::JavaHash;
 use tokio::time::Instant;
 use uuid::Uuid;
 
-use super::generations::MemberChange;
-use super::{Generation, Topic};
+use crate::survey::Topic;
 
 pub const TOPIC: &str = "__consumer_offsets";
 /// How many records before the end reading starts, summed over the partitions. The whole topic may hold gigabytes.
@@ -38,7 +37,7 @@ const RESPONSE_BYTES: i32 = 2 << 20;
 const BRIEF_RESPONSE_BYTES: i32 = 8 << 20;
 
 /// The partition of `__consumer_offsets` in which Kafka stores a group's commits.
-pub(crate) fn partition_of(group: &str, partitions: usize) -> i32 {
+pub fn partition_of(group: &str, partitions: usize) -> i32 {
     group.java_hash().checked_abs().unwrap_or(0) % i32::try_from(partitions).unwrap_or(1).max(1)
 }
 
@@ -66,8 +65,29 @@ pub enum GroupEvent {
     Member(MemberChange),
 }
 
+/// The outcome of a rebalance.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Generation {
+    pub time_ms: i64,
+    pub members: usize,
+    /// The largest `max.poll.interval.ms` among the members.
+    pub max_poll_interval_ms: Option<i64>,
+    /// Whether the group is known to have had no members before.
+    pub is_first: bool,
+}
+
+/// A record about one member in the consumer protocol (KIP-848), which has no generations of its own.
+#[derive(Clone, Debug)]
+pub struct MemberChange {
+    pub time_ms: i64,
+    pub member_id: String,
+    pub topics: Vec<String>,
+    /// `None` if the member has left.
+    pub max_poll_interval_ms: Option<i64>,
+}
+
 /// The metadata of `__consumer_offsets` in this round, and the client with which to read the topic.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Debug)]
 pub struct LogSource<'a> {
     pub admin: &'a Admin,
     pub connect: &'a ConnectConfig,

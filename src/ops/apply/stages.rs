@@ -3,8 +3,8 @@
 //! A connector needs its topics and users as long as it exists. So connectors are deleted before the cluster is
 //! changed, and are created or updated afterwards.
 
-use super::Outcome;
 use crate::connect::Step;
+use crate::plan::{Outcome, has_failed};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stage {
@@ -23,10 +23,6 @@ impl Stage {
         };
         self == stage
     }
-}
-
-pub fn has_failed(outcomes: &[Outcome]) -> bool {
-    outcomes.iter().any(|outcome| outcome.error.is_some())
 }
 
 /// Calls `make` for each stage in order. Once a change has failed, the later stages are skipped.
