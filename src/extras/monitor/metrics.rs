@@ -6,7 +6,7 @@ use std::sync::Arc;
 use kt_http::exposition::Family;
 use kt_http::exposition::Label::{Number, Text};
 use kt_ops::broker_load::Load;
-use kt_ops::findings::{Finding, Id};
+use kt_ops::findings::{Id, StatusFinding};
 use kt_ops::lag::{Group, PartitionLag, Report, Rules, Verdict};
 use kt_ops::liveness::Quorum;
 use kt_ops::status;
@@ -283,7 +283,7 @@ fn findings(latest: &Latest, family: &mut Family<'_>) {
     for id in Id::ALL.iter().filter(|id| !id.needs_observation()) {
         let found = roots
             .iter()
-            .flat_map(Finding::with_consequences)
+            .flat_map(StatusFinding::with_consequences)
             .filter(|finding| finding.id == *id);
         let labels = [("id", Text(id.name())), ("severity", Text(id.severity().name()))];
         family.add(&labels, number(found.count()));

@@ -8,7 +8,7 @@ use kt_client::admin::{Admin, ConfigResource, DescribeConfigsOptions, ResourceTy
 use kt_client::props::Properties;
 use kt_client::{ApiError, Bootstrap, wording};
 use kt_ops::broker_load::{self, BrokerLoad};
-use kt_ops::findings::{self, Finding, Ignored, Snapshot};
+use kt_ops::findings::{self, Ignored, Snapshot, StatusFinding};
 use kt_ops::lag::{self, Report, Rules, Tracker};
 use kt_ops::lag_policy::Policy;
 use kt_ops::status::{self, Status};
@@ -51,7 +51,7 @@ pub struct Latest {
 
 impl Latest {
     /// `None` until the cluster has been read.
-    pub fn findings(&self) -> Option<Vec<Finding>> {
+    pub fn findings(&self) -> Option<Vec<StatusFinding>> {
         let report = self.report.as_deref()?;
         let snapshot = Snapshot {
             loads: &self.loads,

@@ -10,14 +10,14 @@ pub(super) const CLASS: &str = "connector.class";
 
 /// The state that a connector was asked to be in.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Target {
+pub enum TargetState {
     #[default]
     Running,
     Paused,
     Stopped,
 }
 
-impl Target {
+impl TargetState {
     pub const NAMES: [(&'static str, Self); 3] = [
         ("running", Self::Running),
         ("paused", Self::Paused),
@@ -39,7 +39,7 @@ impl Target {
 pub struct Definition {
     /// The config, without the `name` key.
     pub config: Config,
-    pub target: Target,
+    pub target: TargetState,
 }
 
 /// Omits the config, which may contain secrets.

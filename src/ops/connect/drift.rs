@@ -1,12 +1,12 @@
 //! Plans the connector steps of `kt apply`, either from the files or from the edits of a saved plan.
 //!
-//! A [`Step`] is one change of one connector. A connector's [`Definition`] is its config and its [`Target`], which is
+//! A [`Step`] is one change of one connector. A connector's [`Definition`] is its config and its [`TargetState`], which is
 //! the state that it was asked to be in: running, paused or stopped. An [`Edit`] records one part of a connector
 //! (`thing`), with its state before and after a change. A [`Fault`] is a mistake in the files, with its place.
 
 use indexmap::IndexMap;
 
-use super::{Config, Definition, Error, Step, Target, Workers};
+use super::{Config, Definition, Error, Step, TargetState, Workers};
 use crate::Names;
 use crate::apply::Fault;
 use crate::apply::desired_state::DesiredState;
@@ -102,7 +102,7 @@ fn replay(
             let config = secret_source.cloned().or_else(|| value(&edit.after));
             *definition = config.map(|config| Definition {
                 config,
-                target: Target::Running,
+                target: TargetState::Running,
             });
         }
         (ConnectorPart::Config(key), Some(definition)) => {
@@ -116,7 +116,7 @@ fn replay(
             };
         }
         (ConnectorPart::Target, Some(definition)) => {
-            if let Some(target) = value::<String>(&edit.after).and_then(|name| Target::named(&name)) {
+            if let Some(target) = value::<String>(&edit.after).and_then(|name| TargetState::named(&name)) {
                 definition.target = target;
             }
         }

@@ -30,7 +30,7 @@ mod workers;
 
 use std::fmt;
 
-pub use definition::{Config, Definition, Spec, Target};
+pub use definition::{Config, Definition, Spec, TargetState};
 pub use step::{Restart, Step};
 pub use workers::{PREFIX, URL, Workers};
 

@@ -6,7 +6,7 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use super::definition::{CLASS, config_of};
-use super::{Error, Target, Workers, if_found, path};
+use super::{Error, TargetState, Workers, if_found, path};
 
 /// How long the line with a cause may be.
 const MAX_CAUSE_CHARS: usize = 400;
@@ -98,15 +98,15 @@ impl Status {
 
     /// Workers report only the actual state, so the target is inferred. The tasks of a failed connector still follow
     /// the target.
-    pub(super) fn target(&self) -> Target {
+    pub(super) fn target(&self) -> TargetState {
         let has_paused_task = self.tasks.iter().any(|task| task.state == State::Paused);
 
         match self.connector.state {
-            State::Paused => Target::Paused,
-            State::Stopped => Target::Stopped,
-            State::Running => Target::Running,
-            _ if has_paused_task => Target::Paused,
-            _ => Target::Running,
+            State::Paused => TargetState::Paused,
+            State::Stopped => TargetState::Stopped,
+            State::Running => TargetState::Running,
+            _ if has_paused_task => TargetState::Paused,
+            _ => TargetState::Running,
         }
     }
 

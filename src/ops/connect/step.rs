@@ -3,7 +3,7 @@
 //! A constructor reads the connector and computes the edits, [`Step::objections`] predicts whether the workers would
 //! reject the step, and [`Step::apply`] sends it. A step is refused if the connector has changed since it was planned.
 //!
-//! A connector's [`Definition`] is its config and its [`Target`], which is the state that it was asked to be in:
+//! A connector's [`Definition`] is its config and its [`TargetState`], which is the state that it was asked to be in:
 //! running, paused or stopped. An [`Edit`] records one part of a connector (`thing`), with its state before and after a
 //! change. Dry runs print the edits. The [`Gate`] writes them to the journal before a request is sent, so that
 //! `kt undo` can revert them.
@@ -17,7 +17,7 @@ use super::offsets::Offset;
 use super::plugins::with_name;
 use super::secrets::Secrets;
 use super::status::Instance;
-use super::{Definition, Error, ErrorKind, Target, Workers, if_found, path};
+use super::{Definition, Error, ErrorKind, TargetState, Workers, if_found, path};
 use crate::plan::{ConnectorPart, Edit, Gate, Outcome, Resource, State, stale};
 
 /// What is restarted.
@@ -49,7 +49,7 @@ enum Action {
     },
     /// Resumes, pauses or stops the connector. This is sent even without edits, because the workers do not report the
     /// target state of a failed connector.
-    SetTarget(Target),
+    SetTarget(TargetState),
     Restart(Restart),
     /// Sets these offsets. `None` resets all offsets.
     Offsets(Option<Vec<Offset>>),
@@ -105,7 +105,7 @@ impl Step {
     ///
     /// # Errors
     /// There is no such connector, or the workers do not respond.
-    pub fn aim(workers: &Workers, name: &str, target: Target) -> Result<Self, Error> {
+    pub fn aim(workers: &Workers, name: &str, target: TargetState) -> Result<Self, Error> {
         let before = workers.existing(name)?;
         let after = Definition {
             target,
@@ -236,7 +236,7 @@ impl Step {
 
     /// Objects unless the connector is stopped, or may be.
     fn offset_objections(&self, workers: &Workers) -> Result<Vec<String>, Error> {
-        if workers.existing(&self.name)?.target == Target::Stopped {
+        if workers.existing(&self.name)?.target == TargetState::Stopped {
             return Ok(Vec::new());
         }
 
@@ -324,7 +324,7 @@ impl Step {
 
         // A stop removes the statuses of the tasks, even of one that a cut-off worker still runs.
         let unreachable = match self.action {
-            Action::SetTarget(Target::Stopped) => workers.unreachable(&self.name)?,
+            Action::SetTarget(TargetState::Stopped) => workers.unreachable(&self.name)?,
             _ => None,
         };
 
@@ -338,7 +338,7 @@ impl Step {
 
         match unreachable {
             _ if gate.is_some_and(Gate::is_dry_run) => Ok(()),
-            Some(why) => Err(super::waiting::not_confirmed(Target::Stopped, &why)),
+            Some(why) => Err(super::waiting::not_confirmed(TargetState::Stopped, &why)),
             None => self.confirm(workers),
         }
     }
@@ -349,7 +349,7 @@ impl Step {
             Action::Define {
                 before,
                 after: Some(new),
-            } if before.as_ref().map_or(Target::Running, |old| old.target) != new.target => {
+            } if before.as_ref().map_or(TargetState::Running, |old| old.target) != new.target => {
                 workers.wait_for_target(&self.name, new.target)
             }
             Action::Restart(Restart::All) => workers.confirm_restart(&self.name),
@@ -365,7 +365,7 @@ impl Step {
         let set_target = || through_gate(gate, target_edits.clone(), || self.send_target(workers, new.target));
 
         // A connector is paused or stopped before its config changes, so that it does not run with the new config.
-        if changes_target && new.target != Target::Running {
+        if changes_target && new.target != TargetState::Running {
             set_target()?;
         }
         if old.config != new.config {
@@ -374,7 +374,7 @@ impl Step {
                 self.call(workers, "PUT", "/config", Some(&config))
             })?;
         }
-        if changes_target && new.target == Target::Running {
+        if changes_target && new.target == TargetState::Running {
             set_target()?;
         }
         Ok(())
@@ -395,7 +395,7 @@ impl Step {
 
     /// Whether it defines a connector that is meant to run.
     pub fn leaves_running(&self) -> bool {
-        matches!(&self.action, Action::Define { after: Some(new), .. } if new.target == Target::Running)
+        matches!(&self.action, Action::Define { after: Some(new), .. } if new.target == TargetState::Running)
     }
 
     /// Applies steps in order, and stops after the first failure.
@@ -466,7 +466,7 @@ impl Step {
     fn create(&self, workers: &Workers, new: &Definition) -> Result<(), Error> {
         let mut body = json!({"name": self.name, "config": with_name(&self.name, &new.config)});
         // The field is sent only if it is needed, because workers before 3.7 reject it.
-        if new.target != Target::Running {
+        if new.target != TargetState::Running {
             body["initial_state"] = new.target.name().to_uppercase().into();
         }
         match workers.call("POST", "/connectors", Some(&body), &self.secrets) {
@@ -477,11 +477,11 @@ impl Step {
         Ok(())
     }
 
-    fn send_target(&self, workers: &Workers, target: Target) -> Result<(), Error> {
+    fn send_target(&self, workers: &Workers, target: TargetState) -> Result<(), Error> {
         let rest = match target {
-            Target::Running => "/resume",
-            Target::Paused => "/pause",
-            Target::Stopped => "/stop",
+            TargetState::Running => "/resume",
+            TargetState::Paused => "/pause",
+            TargetState::Stopped => "/stop",
         };
         self.call(workers, "PUT", rest, None)
     }
@@ -509,14 +509,14 @@ fn definition_changes(before: Option<&Definition>, after: Option<&Definition>, s
         (None, None) => {}
         (None, Some(created)) => {
             add(ConnectorPart::Whole, State::Absent, config_of(created));
-            if created.target != Target::Running {
+            if created.target != TargetState::Running {
                 add(ConnectorPart::Target, State::Absent, target_of(created));
             }
         }
         (Some(deleted), None) => {
             // A connector with secrets cannot be restored, so its target state is not recorded either.
             let has_secrets = secrets.shown_config(&deleted.config) != deleted.config;
-            if deleted.target != Target::Running && !has_secrets {
+            if deleted.target != TargetState::Running && !has_secrets {
                 add(ConnectorPart::Target, target_of(deleted), State::Absent);
             }
             add(ConnectorPart::Whole, config_of(deleted), State::Absent);

@@ -68,7 +68,7 @@ fn definition(pairs: &[(&str, &str)]) -> Option<Definition> {
         .collect();
     Some(Definition {
         config,
-        target: Target::Running,
+        target: TargetState::Running,
     })
 }
 
@@ -320,14 +320,16 @@ fn a_restart_or_a_pause_that_a_task_does_not_follow_fails_and_stays_in_the_journ
     let failures = workers.await_running(&["c".to_owned()], Duration::ZERO).unwrap();
     assert!(failures[0].contains("task 0 is unreachable"), "{failures:?}");
 
-    let stop = Step::aim(&workers, "c", Target::Stopped).unwrap().apply(&workers, None);
+    let stop = Step::aim(&workers, "c", TargetState::Stopped)
+        .unwrap()
+        .apply(&workers, None);
     assert!(
         stop.unwrap_err()
             .to_string()
             .contains("not confirmed: task 0 is unreachable")
     );
 
-    let (result, edits, _) = apply_with_journal(&Step::aim(&workers, "c", Target::Paused).unwrap(), &workers);
+    let (result, edits, _) = apply_with_journal(&Step::aim(&workers, "c", TargetState::Paused).unwrap(), &workers);
     assert!(
         result
             .unwrap_err()

@@ -2,7 +2,7 @@
 //!
 //! For each connector, the edits are replayed backwards on its current definition. The result is what to restore.
 //!
-//! A connector's [`Definition`] is its config and its [`Target`], which is the state that it was asked to be in:
+//! A connector's [`Definition`] is its config and its [`TargetState`], which is the state that it was asked to be in:
 //! running, paused or stopped. An [`Edit`] records one part of a connector (`thing`), with its state before and after a
 //! change. A "conflict" is a later change by somebody else, which the undo would overwrite.
 
@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use super::offsets::Offset;
 use super::secrets::Secrets;
 use super::step::config_state;
-use super::{Config, Definition, Error, Step, Target, Workers};
+use super::{Config, Definition, Error, Step, TargetState, Workers};
 use crate::plan::{ConnectorPart, Edit, Resource, State};
 
 #[derive(Debug, Default)]
@@ -123,7 +123,7 @@ fn revert_edits(mut definition: Option<Definition>, parts: &PartEdits<'_>) -> (O
                 let config = before.and_then(|config| Config::deserialize(config).ok());
                 definition = config.map(|config| Definition {
                     config,
-                    target: Target::Running,
+                    target: TargetState::Running,
                 });
             }
             (ConnectorPart::Config(key), Some(definition)) => {
@@ -133,7 +133,7 @@ fn revert_edits(mut definition: Option<Definition>, parts: &PartEdits<'_>) -> (O
                 };
             }
             (ConnectorPart::Target, Some(definition)) => {
-                if let Some(target) = before.and_then(Value::as_str).and_then(Target::named) {
+                if let Some(target) = before.and_then(Value::as_str).and_then(TargetState::named) {
                     definition.target = target;
                 }
             }

@@ -3,7 +3,7 @@
 //! As for changes to topics, that holds, does not hold, or is not confirmed. Every wait, `kt status` and the lists of
 //! connectors use these verdicts.
 
-use super::Target;
+use super::TargetState;
 use super::status::{Connector, Instance, State};
 
 /// These have no tasks while there are no groups to checkpoint, or while heartbeats are turned off.
@@ -43,21 +43,23 @@ pub(crate) struct Shortfall {
 }
 
 impl Instance {
-    pub(crate) fn verdict(&self, target: Target) -> Verdict {
+    pub(crate) fn verdict(&self, target: TargetState) -> Verdict {
         let cause = || self.cause().unwrap_or_default();
         let in_state = Obstacle::InState(self.state.clone());
 
         match (&self.state, target) {
-            (State::Failed, Target::Running) => Verdict::DoesNotHold(Obstacle::Failed(cause())),
+            (State::Failed, TargetState::Running) => Verdict::DoesNotHold(Obstacle::Failed(cause())),
             // It moves no records, which is what pausing and stopping are for.
             (State::Failed, _) => Verdict::Holds,
-            (_, Target::Running) if self.is_unreachable() => Verdict::DoesNotHold(Obstacle::Unreachable(cause())),
+            (_, TargetState::Running) if self.is_unreachable() => Verdict::DoesNotHold(Obstacle::Unreachable(cause())),
             // The worker may be cut off, and not dead.
             _ if self.is_unreachable() => Verdict::NotConfirmed(Obstacle::Unreachable(cause())),
-            (State::Running, Target::Running) if self.is_stalled() => Verdict::DoesNotHold(Obstacle::Stalled(cause())),
-            (State::Running, Target::Running) | (State::Paused, Target::Paused) | (State::Stopped, Target::Stopped) => {
-                Verdict::Holds
+            (State::Running, TargetState::Running) if self.is_stalled() => {
+                Verdict::DoesNotHold(Obstacle::Stalled(cause()))
             }
+            (State::Running, TargetState::Running)
+            | (State::Paused, TargetState::Paused)
+            | (State::Stopped, TargetState::Stopped) => Verdict::Holds,
             (State::Running | State::Paused | State::Stopped, _) => Verdict::DoesNotHold(in_state),
             _ => Verdict::NotConfirmed(in_state),
         }
@@ -66,14 +68,14 @@ impl Instance {
 
 impl Connector {
     /// The certain ones come first. Empty if the connector and all its tasks are in the target state.
-    pub(crate) fn shortfalls(&self, target: Target) -> Vec<Shortfall> {
+    pub(crate) fn shortfalls(&self, target: TargetState) -> Vec<Shortfall> {
         let mut verdicts: Vec<_> = self
             .status
             .instances()
             .map(|instance| (instance.name(), instance.verdict(target)))
             .collect();
 
-        if target == Target::Running && self.status.connector.state == State::Running {
+        if target == TargetState::Running && self.status.connector.state == State::Running {
             let has_status = |number: &u32| self.status.tasks.iter().any(|task| task.task == Some(*number));
             for number in (0..).take(self.task_count).filter(|number| !has_status(number)) {
                 verdicts.push((format!("task {number}"), Verdict::NotConfirmed(Obstacle::NotStarted)));

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use super::status::{Connector, State, Status};
 use super::verdict::{self, Obstacle, Shortfall};
-use super::{Error, Target, Workers};
+use super::{Error, TargetState, Workers};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// How long a deletion may take to show, and a resumed task to start.
@@ -61,7 +61,7 @@ impl StartupTracker {
         }
 
         // Another worker may still take an unreachable task over, so only the limit ends the wait for it.
-        match verdict::describe(&seen.shortfalls(Target::Running)) {
+        match verdict::describe(&seen.shortfalls(TargetState::Running)) {
             None => Some(Ok(())),
             Some(why) if is_timed_out => {
                 let limit = humantime::format_duration(limit);
@@ -109,7 +109,7 @@ impl Workers {
     ///
     /// # Errors
     /// They are not when the time is up. A resumed task that is still starting is no error.
-    pub(super) fn wait_for_target(&self, name: &str, target: Target) -> Result<(), Error> {
+    pub(super) fn wait_for_target(&self, name: &str, target: TargetState) -> Result<(), Error> {
         let limit = self.explicit_timeout.unwrap_or(TARGET_TIMEOUT);
         let started = Instant::now();
 
@@ -118,7 +118,7 @@ impl Workers {
                 .connector(name)
                 .map_err(|e| not_confirmed(target, &e.to_string()))?;
             let mut shortfalls = connector.shortfalls(target);
-            if target == Target::Running {
+            if target == TargetState::Running {
                 // Whether a resumed task also works is a question for `await_running`.
                 let is_starting = started.elapsed() < PROPAGATION_TIMEOUT.min(limit);
                 shortfalls.retain(|shortfall| match shortfall.obstacle {
@@ -143,7 +143,7 @@ impl Workers {
 
     /// Names the instances whose worker is gone.
     pub(super) fn unreachable(&self, name: &str) -> Result<Option<String>, Error> {
-        let mut unreachable = self.connector(name)?.shortfalls(Target::Running);
+        let mut unreachable = self.connector(name)?.shortfalls(TargetState::Running);
         unreachable.retain(Shortfall::is_unreachable);
 
         Ok(verdict::describe(&unreachable))
@@ -178,14 +178,14 @@ impl Workers {
     }
 }
 
-fn does_not_hold(target: Target, why: &str) -> Error {
+fn does_not_hold(target: TargetState, why: &str) -> Error {
     Error::refused(format!(
         "the workers have accepted the state {}, but it does not hold: {why}; the request stays in force",
         target.name()
     ))
 }
 
-pub(super) fn not_confirmed(target: Target, why: &str) -> Error {
+pub(super) fn not_confirmed(target: TargetState, why: &str) -> Error {
     Error::refused(format!(
         "the workers have accepted the state {}, but it is not confirmed: {why}; the request stays in force",
         target.name()

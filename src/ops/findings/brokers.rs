@@ -1,7 +1,7 @@
 //! The rules about brokers, controllers, disks, throttles and connectors: whether clients can connect, and whether the
 //! nodes do their work.
 //!
-//! Each rule looks at a [`Status`], which is one check of the cluster, and returns the [`Finding`]s that `kt status`
+//! Each rule looks at a [`Status`], which is one check of the cluster, and returns the [`StatusFinding`]s that `kt status`
 //! prints: what was seen, advice, and a `kt` command to run.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use kt_client::wording::{self, brief, list};
 use kt_formats::printable;
 
-use super::{Finding, Id, Snapshot, Subjects};
+use super::{Id, Snapshot, StatusFinding, Subjects};
 use crate::broker_load::BrokerLoad;
 use crate::connect::status::Connector;
 use crate::connect::verdict::{self, Obstacle};
@@ -20,7 +20,7 @@ use crate::words::{count, shell_word};
 
 /// Applies these rules. A root cause is listed before the findings that it can explain, because `nest` moves
 /// each finding below an earlier one that explains it.
-pub(super) fn find(snapshot: Snapshot<'_>) -> Vec<Finding> {
+pub(super) fn find(snapshot: Snapshot<'_>) -> Vec<StatusFinding> {
     let status = snapshot.status;
     let mut findings = Vec::new();
 
@@ -37,18 +37,18 @@ pub(super) fn find(snapshot: Snapshot<'_>) -> Vec<Finding> {
 }
 
 /// A check that has seen nothing must not pass.
-fn nothing_visible(status: &Status) -> Option<Finding> {
+fn nothing_visible(status: &Status) -> Option<StatusFinding> {
     if !status.shows_nothing() {
         return None;
     }
 
     let evidence = "this user is not authorized to describe any topic or group".to_owned();
-    let finding = Finding::new(Id::CheckFailed, evidence, Subjects::Cluster);
+    let finding = StatusFinding::new(Id::CheckFailed, evidence, Subjects::Cluster);
     Some(finding.with_advice("Grant this user Describe on the topics and groups; see 'kt help permissions'."))
 }
 
 /// The faults of nodes that can stop any client.
-pub(super) fn outages(status: &Status) -> Vec<Finding> {
+pub(super) fn outages(status: &Status) -> Vec<StatusFinding> {
     let mut findings = shared_addresses(status);
 
     findings.extend(no_controller(status));
@@ -56,7 +56,7 @@ pub(super) fn outages(status: &Status) -> Vec<Finding> {
     findings
 }
 
-fn split_cluster(status: &Status) -> Option<Finding> {
+fn split_cluster(status: &Status) -> Option<StatusFinding> {
     let mut by_cluster: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for server in &status.evidence.bootstrap_servers {
         if let Ok(Some(cluster_id)) = &server.cluster_id {
@@ -75,13 +75,13 @@ fn split_cluster(status: &Status) -> Option<Finding> {
         parts.join("; ")
     );
 
-    let finding = Finding::new(Id::SplitCluster, printable::line(&what), Subjects::Cluster)
+    let finding = StatusFinding::new(Id::SplitCluster, printable::line(&what), Subjects::Cluster)
         .with_advice("List the brokers of one cluster only. If they should be one, format them with the same cluster id and controllers. This shows one of them:")
         .with_command(format!("brokers list --bootstrap-server {}", shell_word(servers_of_second_cluster[0])));
     Some(finding)
 }
 
-fn shared_addresses(status: &Status) -> Vec<Finding> {
+fn shared_addresses(status: &Status) -> Vec<StatusFinding> {
     let mut by_address: BTreeMap<String, Vec<i32>> = BTreeMap::new();
     for broker in &status.brokers {
         by_address
@@ -98,18 +98,18 @@ fn shared_addresses(status: &Status) -> Vec<Finding> {
             printable::line(&address)
         );
 
-        Finding::new(Id::SharedAddress, what, Subjects::Nodes(ids))
+        StatusFinding::new(Id::SharedAddress, what, Subjects::Nodes(ids))
             .with_advice("Give each broker its own advertised.listeners, and restart it. This lists the addresses:")
             .with_command("brokers list")
     });
     findings.collect()
 }
 
-fn no_controller(status: &Status) -> Option<Finding> {
+fn no_controller(status: &Status) -> Option<StatusFinding> {
     match status.quorum {
         Quorum::Lost => Some(no_quorum(status)),
         Quorum::Unknown if status.controller.is_none() && !status.brokers.is_empty() => Some(
-            Finding::new(Id::NoController, "there is no active controller", Subjects::Cluster)
+            StatusFinding::new(Id::NoController, "there is no active controller", Subjects::Cluster)
                 .with_advice("Check that the brokers can reach ZooKeeper or the controllers. This lists the brokers:")
                 .with_command("brokers list"),
         ),
@@ -118,7 +118,7 @@ fn no_controller(status: &Status) -> Option<Finding> {
 }
 
 /// The finding does not name the voters that are down, because only a leader of the quorum could report them.
-fn no_quorum(status: &Status) -> Finding {
+fn no_quorum(status: &Status) -> StatusFinding {
     let addresses = match &status.evidence.controller_addresses {
         Some(addresses) => format!(" ({})", printable::line(addresses)),
         None => String::new(),
@@ -128,13 +128,13 @@ fn no_quorum(status: &Status) -> Finding {
          responds once they have a leader:"
     );
 
-    Finding::new(Id::NoQuorum, "the controllers have no quorum", Subjects::Cluster)
+    StatusFinding::new(Id::NoQuorum, "the controllers have no quorum", Subjects::Cluster)
         .with_advice(advice)
         .with_command("metadata-quorum describe --status")
 }
 
 /// All unreachable brokers share one finding, so that it can explain the problems that they cause together.
-fn unreachable_brokers(status: &Status) -> Option<Finding> {
+fn unreachable_brokers(status: &Status) -> Option<StatusFinding> {
     let mut ids = Vec::new();
     let mut reasons = Vec::new();
 
@@ -151,13 +151,13 @@ fn unreachable_brokers(status: &Status) -> Option<Finding> {
         return None;
     }
 
-    let finding = Finding::new(Id::BrokerUnreachable, brief(&reasons), Subjects::Nodes(ids))
+    let finding = StatusFinding::new(Id::BrokerUnreachable, brief(&reasons), Subjects::Nodes(ids))
         .with_advice("Start the broker, or check that this machine can reach its advertised address. One that resets connections may be at its max.connections.per.ip. This lists the addresses:")
         .with_command("brokers list");
     Some(finding)
 }
 
-fn missing_brokers(status: &Status) -> Option<Finding> {
+fn missing_brokers(status: &Status) -> Option<StatusFinding> {
     const START: &str =
         "Start the broker. If it does not start, kt dump-log --verify on its log directories tells why.";
 
@@ -167,7 +167,7 @@ fn missing_brokers(status: &Status) -> Option<Finding> {
     }
 
     let what = format!("{} down: {}", count(missing.len(), "broker"), brief(missing));
-    let finding = Finding::new(Id::BrokerDown, what, Subjects::Nodes(missing.clone()));
+    let finding = StatusFinding::new(Id::BrokerDown, what, Subjects::Nodes(missing.clone()));
 
     // A drain is possible only if no partition has more replicas than there are live brokers.
     let can_drain = status
@@ -194,7 +194,7 @@ fn missing_brokers(status: &Status) -> Option<Finding> {
     )
 }
 
-fn failed_controllers(status: &Status) -> Option<Finding> {
+fn failed_controllers(status: &Status) -> Option<StatusFinding> {
     let Quorum::Led { silent, .. } = &status.quorum else {
         return None;
     };
@@ -203,13 +203,13 @@ fn failed_controllers(status: &Status) -> Option<Finding> {
     }
 
     let what = format!("{} down: {}", count(silent.len(), "controller"), brief(silent));
-    let finding = Finding::new(Id::ControllerDown, what, Subjects::Nodes(silent.clone()))
+    let finding = StatusFinding::new(Id::ControllerDown, what, Subjects::Nodes(silent.clone()))
         .with_advice("Start the controller. This shows when it has caught up:")
         .with_command("metadata-quorum describe --replication");
     Some(finding.caused_by(silent.iter().copied()))
 }
 
-fn disks(status: &Status) -> Vec<Finding> {
+fn disks(status: &Status) -> Vec<StatusFinding> {
     let mut findings = Vec::new();
 
     for disk in &status.disks.all {
@@ -218,13 +218,13 @@ fn disks(status: &Status) -> Vec<Finding> {
         if disk.is_offline {
             let what = format!("log directory {} of broker {} is offline", disk.log_dir, disk.broker);
             findings.push(
-                Finding::new(Id::LogDirOffline, what, broker)
+                StatusFinding::new(Id::LogDirOffline, what, broker)
                     .with_advice("Free or repair the disk, and restart the broker. Its log says what failed. On its machine, this checks the files:")
                     .with_command(format!("dump-log --verify {}", shell_word(&disk.log_dir))),
             );
         } else if disk.is_nearly_full() {
             findings.push(
-                Finding::new(Id::DiskFull, format!("the disk is nearly full: {}", disk_text(disk)), broker)
+                StatusFinding::new(Id::DiskFull, format!("the disk is nearly full: {}", disk_text(disk)), broker)
                     .with_advice("Lower retention.ms or retention.bytes of the largest topics, or move partitions away. This shows the broker's disks:")
                     .with_command(format!("brokers describe {}", disk.broker)),
             );
@@ -233,7 +233,7 @@ fn disks(status: &Status) -> Vec<Finding> {
     findings
 }
 
-fn load_findings(entry: &BrokerLoad) -> Vec<Finding> {
+fn load_findings(entry: &BrokerLoad) -> Vec<StatusFinding> {
     let Ok(load) = &entry.load else {
         return Vec::new();
     };
@@ -242,7 +242,7 @@ fn load_findings(entry: &BrokerLoad) -> Vec<Finding> {
 
     for pool in load.saturation() {
         findings.push(
-            Finding::new(
+            StatusFinding::new(
                 Id::Saturated,
                 format!("broker {id} is saturated: its {pool}"),
                 Subjects::Nodes(vec![id]),
@@ -257,7 +257,7 @@ fn load_findings(entry: &BrokerLoad) -> Vec<Finding> {
 
     for fault in &load.faults {
         findings.push(
-            Finding::new(
+            StatusFinding::new(
                 Id::BrokerFault,
                 format!("broker {id} has {fault}"),
                 Subjects::Nodes(vec![id]),
@@ -269,9 +269,9 @@ fn load_findings(entry: &BrokerLoad) -> Vec<Finding> {
     findings
 }
 
-fn stalled_move(status: &Status) -> Option<Finding> {
+fn stalled_move(status: &Status) -> Option<StatusFinding> {
     let stall = status.evidence.stalled_move.as_ref()?;
-    let finding = Finding::new(
+    let finding = StatusFinding::new(
         Id::StalledMove,
         stall.to_string(),
         Subjects::Partitions(stall.partitions.clone()),
@@ -281,7 +281,7 @@ fn stalled_move(status: &Status) -> Option<Finding> {
 }
 
 /// Finds replication throttles that are still set although no reassignment is running.
-fn leftover_throttles(status: &Status) -> Option<Finding> {
+fn leftover_throttles(status: &Status) -> Option<StatusFinding> {
     if !status.moving.is_empty() || status.evidence.has_harmless_throttles {
         return None;
     }
@@ -295,7 +295,7 @@ fn leftover_throttles(status: &Status) -> Option<Finding> {
     let what = format!("replication is throttled, but nothing is moving: {}", brief(&throttles));
     let brokers = status.throttles.iter().filter_map(|(id, _)| id.parse().ok());
 
-    let finding = Finding::new(Id::LeftoverThrottle, what, Subjects::Nodes(brokers.collect()))
+    let finding = StatusFinding::new(Id::LeftoverThrottle, what, Subjects::Nodes(brokers.collect()))
         .with_advice("If a reassignment has left them, kt reassign-partitions verify with its plan removes them. Otherwise run this, and check again:")
         .with_command(throttle_removal_command(status, first_broker));
     Some(finding)
@@ -326,14 +326,14 @@ fn throttle_removal_command(status: &Status, broker: &str) -> String {
     )
 }
 
-fn failed_connectors(status: &Status) -> Vec<Finding> {
+fn failed_connectors(status: &Status) -> Vec<StatusFinding> {
     let mut findings = Vec::new();
 
     for connector in connectors(status) {
         if let Some(failure) = connector.status.failure() {
             let what = format!("connector {} has failed: {failure}", printable::line(&connector.name));
             findings.push(
-                Finding::new(Id::ConnectorFailed, what, Subjects::Connector(connector.name.clone()))
+                StatusFinding::new(Id::ConnectorFailed, what, Subjects::Connector(connector.name.clone()))
                     .with_advice("Remove the cause, then:")
                     .with_command(format!("connect restart {} --failed", shell_word(&connector.name))),
             );
@@ -343,7 +343,7 @@ fn failed_connectors(status: &Status) -> Vec<Finding> {
     findings
 }
 
-fn troubled_connector(connector: &Connector) -> Option<Finding> {
+fn troubled_connector(connector: &Connector) -> Option<StatusFinding> {
     let troubles = connector.troubles();
     let what = format!("connector {}: {}", connector.name, verdict::describe(&troubles)?);
     let advice = match troubles[0].obstacle {
@@ -353,7 +353,7 @@ fn troubled_connector(connector: &Connector) -> Option<Finding> {
     };
 
     let subjects = Subjects::Connector(connector.name.clone());
-    let finding = Finding::new(Id::ConnectorNotRunning, printable::line(&what).into_owned(), subjects);
+    let finding = StatusFinding::new(Id::ConnectorNotRunning, printable::line(&what).into_owned(), subjects);
     Some(
         finding
             .with_advice(advice)
@@ -362,12 +362,12 @@ fn troubled_connector(connector: &Connector) -> Option<Finding> {
 }
 
 /// The findings for checks that failed, although they would have succeeded on a healthy cluster.
-pub(super) fn failed_checks(status: &Status) -> Vec<Finding> {
+pub(super) fn failed_checks(status: &Status) -> Vec<StatusFinding> {
     let mut findings = Vec::new();
 
     if let Some(Err(e)) = status.connect.as_ref().map(|connect| &connect.connectors) {
         findings.push(
-            Finding::new(
+            StatusFinding::new(
                 Id::CheckFailed,
                 format!("connectors: not known: {e}"),
                 Subjects::Cluster,
@@ -381,7 +381,7 @@ pub(super) fn failed_checks(status: &Status) -> Vec<Finding> {
     for (part, e) in status.unknown.iter().filter(|(part, e)| !is_harmless(part, e)) {
         let what = format!("{part}: not fully known: {}", wording::obstacle(e));
         findings.push(
-            Finding::new(Id::CheckFailed, what, Subjects::Cluster)
+            StatusFinding::new(Id::CheckFailed, what, Subjects::Cluster)
                 .with_advice("Try again when the cluster has recovered, or wait longer with --wait."),
         );
     }

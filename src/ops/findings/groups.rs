@@ -5,12 +5,12 @@
 //! the group itself, and gives the same finding the verdict `Stop`.
 //!
 //! The rules return [`Cause`]s for one group. Each cause maps to the [`Id`] of a finding, and all groups with the same
-//! id share one [`Finding`], such as "3 groups stuck".
+//! id share one [`StatusFinding`], such as "3 groups stuck".
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::group::{Cause, Evidence, Progress, diagnose, is_undecided, may_crash_at_start};
-use super::{Finding, Id, Ignored, Snapshot, Subjects, coordinator_fault};
+use super::{Id, Ignored, Snapshot, StatusFinding, Subjects, coordinator_fault};
 use crate::lag::Group;
 use crate::status::{HANGING_MS, Status};
 use crate::words::{argument, count, shell_word};
@@ -23,7 +23,7 @@ struct FindingKey {
     explained_by: Option<Id>,
 }
 
-pub(super) fn find(snapshot: Snapshot<'_>, ignored: &Ignored) -> Vec<Finding> {
+pub(super) fn find(snapshot: Snapshot<'_>, ignored: &Ignored) -> Vec<StatusFinding> {
     let mut groups_by_key: BTreeMap<FindingKey, Vec<&Group>> = BTreeMap::new();
 
     for group in snapshot.groups.iter().filter(|group| !ignored.has_group(&group.name)) {
@@ -35,7 +35,7 @@ pub(super) fn find(snapshot: Snapshot<'_>, ignored: &Ignored) -> Vec<Finding> {
         }
     }
 
-    let findings = groups_by_key.iter().map(|(key, groups)| Finding {
+    let findings = groups_by_key.iter().map(|(key, groups)| StatusFinding {
         explained_by: key.explained_by,
         ..finding(key.id, groups)
     });
@@ -124,7 +124,7 @@ pub(crate) fn state_of_group(id: Id) -> &'static str {
     }
 }
 
-fn finding(id: Id, groups: &[&Group]) -> Finding {
+fn finding(id: Id, groups: &[&Group]) -> StatusFinding {
     let first = groups[0];
     let option = argument("group", &first.name);
     let lag = format!(
@@ -173,7 +173,7 @@ fn finding(id: Id, groups: &[&Group]) -> Finding {
 
     let what = format!("{} {}", count(groups.len(), "group"), state_of_group(id));
     let names = groups.iter().map(|group| group.name.clone()).collect();
-    Finding::new(id, what, Subjects::Groups(names))
+    StatusFinding::new(id, what, Subjects::Groups(names))
         .with_advice(advice)
         .with_command(command)
 }

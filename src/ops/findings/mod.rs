@@ -96,11 +96,11 @@ impl Severity {
 
 #[derive(Clone, Debug)]
 #[non_exhaustive]
-pub struct Finding {
+pub struct StatusFinding {
     pub id: Id,
     pub severity: Severity,
     /// What was seen. If there are several topics, partitions or groups, this text names none of them, because a user
-    /// of the console may not be allowed to see them all. [`Finding::evidence`] adds their names.
+    /// of the console may not be allowed to see them all. [`StatusFinding::evidence`] adds their names.
     pub what: String,
     pub subjects: Subjects,
     /// What clients notice.
@@ -109,7 +109,7 @@ pub struct Finding {
     /// A command for the first of the subjects, quoted for a shell, and without the options that choose the cluster.
     pub command: Option<String>,
     /// The findings that follow from this one.
-    pub consequences: Vec<Finding>,
+    pub consequences: Vec<StatusFinding>,
     /// The brokers whose failure would explain it.
     suspected_brokers: BTreeSet<i32>,
     /// The id of the finding that explains this one, if such a finding is present.
@@ -182,9 +182,9 @@ impl Ignored {
     }
 }
 
-impl Finding {
+impl StatusFinding {
     fn new(id: Id, what: impl Into<String>, subjects: Subjects) -> Self {
-        Finding {
+        StatusFinding {
             id,
             severity: id.severity(),
             what: what.into(),
@@ -206,9 +206,9 @@ impl Finding {
         };
         let remedy = cause.remedy(group);
 
-        Finding {
+        StatusFinding {
             command: Some(remedy.command),
-            ..Finding::new(cause.id(), cause.to_string(), subjects).with_advice(remedy.advice)
+            ..StatusFinding::new(cause.id(), cause.to_string(), subjects).with_advice(remedy.advice)
         }
     }
 
@@ -252,7 +252,7 @@ impl Finding {
     }
 
     /// This finding, and then its consequences.
-    pub fn with_consequences(&self) -> impl Iterator<Item = &Finding> {
+    pub fn with_consequences(&self) -> impl Iterator<Item = &StatusFinding> {
         std::iter::once(self).chain(&self.consequences)
     }
 
@@ -273,13 +273,13 @@ impl Finding {
             "effect": self.effect,
             "advice": self.advice,
             "command": self.command,
-            "consequences": self.consequences.iter().map(Finding::as_json).collect::<Value>(),
+            "consequences": self.consequences.iter().map(StatusFinding::as_json).collect::<Value>(),
         })
     }
 }
 
 /// Returns the root causes, the most severe first.
-pub fn find(snapshot: Snapshot<'_>, ignored: &Ignored) -> Vec<Finding> {
+pub fn find(snapshot: Snapshot<'_>, ignored: &Ignored) -> Vec<StatusFinding> {
     let mut findings = brokers::find(snapshot);
     findings.extend(partitions::find(snapshot.status, ignored));
     findings.extend(groups::find(snapshot, ignored));
@@ -294,8 +294,8 @@ pub fn find(snapshot: Snapshot<'_>, ignored: &Ignored) -> Vec<Finding> {
 }
 
 /// Moves each finding below the finding that explains it. In `findings`, causes must come before their consequences.
-fn nest(findings: Vec<Finding>) -> Vec<Finding> {
-    let mut roots: Vec<Finding> = Vec::new();
+fn nest(findings: Vec<StatusFinding>) -> Vec<StatusFinding> {
+    let mut roots: Vec<StatusFinding> = Vec::new();
 
     for finding in findings {
         match roots.iter_mut().find(|root| explains(root, &finding)) {
@@ -311,7 +311,7 @@ fn nest(findings: Vec<Finding>) -> Vec<Finding> {
 
 /// Whether `root` is the root cause of `finding`. For example, "broker 3 is down" explains a partition whose only
 /// lagging replica is on broker 3.
-fn explains(root: &Finding, finding: &Finding) -> bool {
+fn explains(root: &StatusFinding, finding: &StatusFinding) -> bool {
     let failed_brokers = failed_brokers_of(root);
 
     // A check that could not be made is blamed on a lost quorum, or on any failed broker.
@@ -331,7 +331,7 @@ fn explains(root: &Finding, finding: &Finding) -> bool {
 }
 
 /// The brokers that a finding reports as failed. Empty for any other kind of finding.
-fn failed_brokers_of(finding: &Finding) -> &[i32] {
+fn failed_brokers_of(finding: &StatusFinding) -> &[i32] {
     match (&finding.subjects, finding.id) {
         (Subjects::Nodes(ids), Id::BrokerDown | Id::BrokerUnreachable | Id::SharedAddress | Id::LogDirOffline) => ids,
         _ => &[],

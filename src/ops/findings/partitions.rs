@@ -1,7 +1,7 @@
 //! The rules about partitions: whether clients can write and read, whether transactions hang, and whether groups can
 //! store their offsets.
 //!
-//! Each rule looks at a [`Status`], which is one check of the cluster, and returns the [`Finding`]s that `kt status`
+//! Each rule looks at a [`Status`], which is one check of the cluster, and returns the [`StatusFinding`]s that `kt status`
 //! prints: what was seen, advice, and a `kt` command to run. A "degraded" partition has no leader, or has replicas that
 //! are not in sync.
 
@@ -11,13 +11,13 @@ use kt_formats::TopicPartition;
 use kt_formats::topic_name::{GROUP_METADATA, TRANSACTION_STATE};
 
 use super::group::{Cause, create_offsets_topic};
-use super::{Finding, Id, Ignored, Subjects};
+use super::{Id, Ignored, StatusFinding, Subjects};
 use crate::records::commit_log::partition_of;
 use crate::status::Status;
 use crate::status::evidence::TopicFacts;
 use crate::words::{argument, count};
 
-pub(super) fn find(status: &Status, ignored: &Ignored) -> Vec<Finding> {
+pub(super) fn find(status: &Status, ignored: &Ignored) -> Vec<StatusFinding> {
     let mut findings = Vec::new();
 
     findings.extend(offsets_topic(status));
@@ -28,7 +28,7 @@ pub(super) fn find(status: &Status, ignored: &Ignored) -> Vec<Finding> {
 }
 
 /// The findings about partitions that producers cannot write to.
-pub(super) fn write_failures(status: &Status, ignored: &Ignored) -> Vec<Finding> {
+pub(super) fn write_failures(status: &Status, ignored: &Ignored) -> Vec<StatusFinding> {
     let rules = [offline, below_min_isr, min_isr_above_replicas];
 
     rules.iter().filter_map(|rule| rule(status, ignored)).collect()
@@ -80,7 +80,7 @@ fn unmet_offsets_replicas(status: &Status) -> Option<usize> {
     (needed > status.brokers.len()).then_some(needed)
 }
 
-fn offsets_topic(status: &Status) -> Option<Finding> {
+fn offsets_topic(status: &Status) -> Option<StatusFinding> {
     let needed = unmet_offsets_replicas(status)?;
     let live = status.brokers.len();
 
@@ -88,7 +88,7 @@ fn offsets_topic(status: &Status) -> Option<Finding> {
         "{GROUP_METADATA} cannot be created: offsets.topic.replication.factor is {needed}, but the cluster has {}",
         count(live, "live broker")
     );
-    let finding = Finding::new(Id::OffsetsTopicMissing, what, Subjects::Cluster)
+    let finding = StatusFinding::new(Id::OffsetsTopicMissing, what, Subjects::Cluster)
         .with_advice(
             "Start more brokers, or lower the setting and restart them. This creates the topic at once instead:",
         )
@@ -116,7 +116,7 @@ fn without_ignored(partitions: &[TopicPartition], ignored: &Ignored) -> Vec<Topi
 
 /// A finding about partitions, which the brokers of their lagging replicas may explain. `state` continues the number of
 /// partitions, as in "3 partitions without a leader". Returns `None` if there are no partitions.
-fn partition_finding(status: &Status, id: Id, state: &str, partitions: Vec<TopicPartition>) -> Option<Finding> {
+fn partition_finding(status: &Status, id: Id, state: &str, partitions: Vec<TopicPartition>) -> Option<StatusFinding> {
     if partitions.is_empty() {
         return None;
     }
@@ -130,11 +130,11 @@ fn partition_finding(status: &Status, id: Id, state: &str, partitions: Vec<Topic
     let suspected_brokers: Vec<i32> = degraded.flat_map(|degraded| degraded.lagging.iter().copied()).collect();
 
     let what = format!("{} {state}", count(partitions.len(), "partition"));
-    Some(Finding::new(id, what, Subjects::Partitions(partitions)).caused_by(suspected_brokers))
+    Some(StatusFinding::new(id, what, Subjects::Partitions(partitions)).caused_by(suspected_brokers))
 }
 
 /// A more specific effect if the finding includes internal topics, which affect clients that never name them.
-fn internal_effect(finding: &Finding) -> Option<&'static str> {
+fn internal_effect(finding: &StatusFinding) -> Option<&'static str> {
     let topics = finding.subjects.topics();
 
     match (topics.contains(&GROUP_METADATA), topics.contains(&TRANSACTION_STATE)) {
@@ -145,7 +145,7 @@ fn internal_effect(finding: &Finding) -> Option<&'static str> {
     }
 }
 
-fn offline(status: &Status, ignored: &Ignored) -> Option<Finding> {
+fn offline(status: &Status, ignored: &Ignored) -> Option<StatusFinding> {
     let mut finding = partition_finding(
         status,
         Id::OfflinePartition,
@@ -158,7 +158,7 @@ fn offline(status: &Status, ignored: &Ignored) -> Option<Finding> {
     Some(finding.with_command("topics --describe --unavailable-partitions"))
 }
 
-fn below_min_isr(status: &Status, ignored: &Ignored) -> Option<Finding> {
+fn below_min_isr(status: &Status, ignored: &Ignored) -> Option<StatusFinding> {
     let evidence = &status.evidence;
     let below = evidence
         .degraded
@@ -178,7 +178,7 @@ fn below_min_isr(status: &Status, ignored: &Ignored) -> Option<Finding> {
     Some(finding.with_command("topics --describe --under-min-isr-partitions"))
 }
 
-fn min_isr_above_replicas(status: &Status, ignored: &Ignored) -> Option<Finding> {
+fn min_isr_above_replicas(status: &Status, ignored: &Ignored) -> Option<StatusFinding> {
     let mut topics: Vec<(&String, &TopicFacts)> = status.evidence.topics.iter().collect();
     topics.retain(|(name, topic)| status.evidence.has_too_few_replicas(topic) && !ignored.has_topic(name));
     let (first_name, first) = *topics.first()?;
@@ -191,7 +191,7 @@ fn min_isr_above_replicas(status: &Status, ignored: &Ignored) -> Option<Finding>
         count(topics.len(), "topic")
     );
     let names = topics.iter().map(|(name, _)| (*name).clone()).collect();
-    let finding = Finding::new(Id::MinIsrAboveReplicas, what, Subjects::Topics(names))
+    let finding = StatusFinding::new(Id::MinIsrAboveReplicas, what, Subjects::Topics(names))
         .with_advice("Add replicas, or lower the setting:")
         .with_command(set_min_isr(first_name, min_isr));
     Some(finding)
@@ -201,7 +201,7 @@ pub(super) fn set_min_isr(topic: &str, min_isr: usize) -> String {
     format!("configs set {} min.insync.replicas={min_isr}", argument("topic", topic))
 }
 
-fn under_replicated(status: &Status, ignored: &Ignored) -> Option<Finding> {
+fn under_replicated(status: &Status, ignored: &Ignored) -> Option<StatusFinding> {
     let partitions = without_ignored(&status.under_replicated, ignored);
     let finding = partition_finding(
         status,
@@ -214,7 +214,7 @@ fn under_replicated(status: &Status, ignored: &Ignored) -> Option<Finding> {
     Some(finding.with_command("topics --describe --under-replicated-partitions"))
 }
 
-fn hanging_transactions(status: &Status, ignored: &Ignored) -> Option<Finding> {
+fn hanging_transactions(status: &Status, ignored: &Ignored) -> Option<StatusFinding> {
     // `status.hanging` names a transaction by its transactional id. An orphan is a transaction that no coordinator
     // knows. It is named by its producer and partition instead, and must be aborted in that partition.
     let orphans = &status.evidence.orphaned_transactions;
@@ -238,7 +238,7 @@ fn hanging_transactions(status: &Status, ignored: &Ignored) -> Option<Finding> {
     };
 
     let what = format!("{} running for over 15 minutes", count(names.len(), "transaction"));
-    let mut finding = Finding::new(Id::HangingTransaction, what, Subjects::Transactions(names));
+    let mut finding = StatusFinding::new(Id::HangingTransaction, what, Subjects::Transactions(names));
 
     finding.explained_by = transaction_log_fault(status, ignored);
     if finding.explained_by.is_some() {

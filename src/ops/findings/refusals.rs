@@ -6,7 +6,7 @@ use std::fmt;
 use kt_client::wording::brief;
 use kt_formats::printable;
 
-use super::{Finding, Id, Subjects};
+use super::{Id, StatusFinding, Subjects};
 use crate::broker_load::{BrokerLoad, Load};
 
 /// The requests with which applications write, join and commit. Only these requests can raise an alarm.
@@ -155,14 +155,14 @@ impl fmt::Display for Refusal {
     }
 }
 
-pub(super) fn find(loads: &[BrokerLoad]) -> Vec<Finding> {
+pub(super) fn find(loads: &[BrokerLoad]) -> Vec<StatusFinding> {
     let mut lasting = refusals(loads, ALARM_REQUESTS);
     lasting.retain(|refusal| refusal.total.count >= ALARM_COUNT && refusal.total.per_minute >= ALARM_PER_MINUTE);
 
     let findings = lasting.iter().map(|refusal| {
         let brokers = Subjects::Nodes(refusal.total.brokers.iter().copied().collect());
 
-        Finding::new(refusal.id, format!("the brokers refuse {refusal}"), brokers)
+        StatusFinding::new(refusal.id, format!("the brokers refuse {refusal}"), brokers)
             .with_advice(format!("{} This shows whether the count still rises:", refusal.advice))
             .with_command(&refusal.command)
     });
@@ -298,7 +298,7 @@ fn only_lasting_refusals_of_applications_are_an_alarm() {
             load: Ok(load.clone()),
         });
 
-        let (alarms, risks): (Vec<_>, Vec<_>) = find(&loads).into_iter().partition(Finding::is_problem);
+        let (alarms, risks): (Vec<_>, Vec<_>) = find(&loads).into_iter().partition(StatusFinding::is_problem);
         assert_eq!(alarms.len(), usize::from(is_alarm), "{load:?}");
         assert_eq!(risks.len(), usize::from(error == "MESSAGE_TOO_LARGE"), "{load:?}");
         assert_eq!(recent(&loads, true).len(), usize::from(is_recent), "{load:?}");

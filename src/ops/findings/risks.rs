@@ -4,7 +4,7 @@ use kt_client::wording::{brief, obstacle};
 use kt_formats::topic_name::{self, TRANSACTION_STATE};
 
 use super::partitions::set_min_isr;
-use super::{Finding, Id, Ignored, Subjects};
+use super::{Id, Ignored, StatusFinding, Subjects};
 use crate::status::Status;
 use crate::status::evidence::TopicFacts;
 use crate::words::{argument, count};
@@ -14,7 +14,7 @@ const MIN_LEADERS_PER_BROKER: usize = 4;
 
 type Topics<'a> = Vec<(&'a String, &'a TopicFacts)>;
 
-pub(super) fn find(status: &Status, ignored: &Ignored) -> Vec<Finding> {
+pub(super) fn find(status: &Status, ignored: &Ignored) -> Vec<StatusFinding> {
     let topics: Topics<'_> = status
         .evidence
         .topics
@@ -32,10 +32,10 @@ pub(super) fn find(status: &Status, ignored: &Ignored) -> Vec<Finding> {
     findings
 }
 
-fn topic_finding(id: Id, state: &str, topics: &Topics<'_>) -> Finding {
+fn topic_finding(id: Id, state: &str, topics: &Topics<'_>) -> StatusFinding {
     let names = topics.iter().map(|(name, _)| (*name).clone()).collect();
 
-    Finding::new(
+    StatusFinding::new(
         id,
         format!("{} {state}", count(topics.len(), "topic")),
         Subjects::Topics(names),
@@ -48,7 +48,7 @@ fn topics_option(topic: &str) -> String {
     argument("topics", &topic.replace('.', "[.]"))
 }
 
-fn dead_bootstrap_servers(status: &Status) -> Option<Finding> {
+fn dead_bootstrap_servers(status: &Status) -> Option<StatusFinding> {
     // The finding about a broker that is down says enough.
     if !status.missing_brokers.is_empty() || !status.silent_brokers.is_empty() {
         return None;
@@ -61,14 +61,14 @@ fn dead_bootstrap_servers(status: &Status) -> Option<Finding> {
         .collect();
 
     let what = format!("a bootstrap server does not respond: {}", brief(&dead));
-    let finding = Finding::new(Id::BootstrapAddressDown, what, Subjects::Cluster)
+    let finding = StatusFinding::new(Id::BootstrapAddressDown, what, Subjects::Cluster)
         .with_advice("Replace it with the address of a broker. This lists them:")
         .with_command("brokers list");
     (!dead.is_empty()).then_some(finding)
 }
 
 /// Finds that the cluster has too few brokers to create `__transaction_state` when the first transaction needs it.
-fn transactions_topic(status: &Status) -> Option<Finding> {
+fn transactions_topic(status: &Status) -> Option<StatusFinding> {
     let needed = status.evidence.replicas_to_create(TRANSACTION_STATE)?;
     let live = status.brokers.len();
 
@@ -76,13 +76,13 @@ fn transactions_topic(status: &Status) -> Option<Finding> {
         "{TRANSACTION_STATE} cannot be created: transaction.state.log.replication.factor is {needed}, but the cluster has {}",
         count(live, "live broker")
     );
-    let finding = Finding::new(Id::TransactionsTopicMissing, what, Subjects::Cluster).with_advice(
+    let finding = StatusFinding::new(Id::TransactionsTopicMissing, what, Subjects::Cluster).with_advice(
         "To use transactions, lower that setting and transaction.state.log.min.isr, and restart the brokers.",
     );
     (needed > live && status.missing_brokers.is_empty()).then_some(finding)
 }
 
-fn unreplicated_internal_topics(status: &Status, topics: &Topics<'_>) -> Option<Finding> {
+fn unreplicated_internal_topics(status: &Status, topics: &Topics<'_>) -> Option<StatusFinding> {
     let brokers = status.brokers.len() + status.missing_brokers.len();
     // A single broker has no room for a second replica.
     if brokers < 2 {
@@ -107,7 +107,7 @@ fn unreplicated_internal_topics(status: &Status, topics: &Topics<'_>) -> Option<
     Some(finding)
 }
 
-fn min_isr_equals_replicas(topics: &Topics<'_>) -> Option<Finding> {
+fn min_isr_equals_replicas(topics: &Topics<'_>) -> Option<StatusFinding> {
     let mut topics = topics.clone();
     topics.retain(|(_, topic)| topic.replicas > 1 && topic.min_isr >= Some(topic.replicas));
 
@@ -122,7 +122,7 @@ fn min_isr_equals_replicas(topics: &Topics<'_>) -> Option<Finding> {
     Some(finding)
 }
 
-fn single_rack(status: &Status, topics: &Topics<'_>) -> Option<Finding> {
+fn single_rack(status: &Status, topics: &Topics<'_>) -> Option<StatusFinding> {
     let first_rack = status.brokers.iter().find_map(|broker| broker.rack.as_ref())?;
     let has_other_rack = status
         .brokers
@@ -148,7 +148,7 @@ fn single_rack(status: &Status, topics: &Topics<'_>) -> Option<Finding> {
 }
 
 /// Finds a broker that leads more than 1.5 times its share of the partitions.
-fn skewed_leaders(status: &Status) -> Option<Finding> {
+fn skewed_leaders(status: &Status) -> Option<StatusFinding> {
     let brokers = status.brokers.len();
     let is_settled = status.missing_brokers.is_empty() && status.moving.is_empty();
     if !is_settled || brokers < 2 || status.partitions < MIN_LEADERS_PER_BROKER * brokers {
@@ -170,7 +170,7 @@ fn skewed_leaders(status: &Status) -> Option<Finding> {
         "broker {id} leads {} of {} partitions",
         leaders.actual, status.partitions
     );
-    let finding = Finding::new(Id::SkewedLeaders, what, Subjects::Nodes(vec![*id]));
+    let finding = StatusFinding::new(Id::SkewedLeaders, what, Subjects::Nodes(vec![*id]));
     Some(if is_skewed(leaders.preferred) {
         finding
             .with_advice("The assignment itself is uneven. This balances it:")

@@ -20,7 +20,7 @@ fn ids(status: &Status, ignored: &Ignored) -> String {
         now_ms: NOW_MS,
         ..Snapshot::of(status)
     };
-    let describe = |finding: &Finding| {
+    let describe = |finding: &StatusFinding| {
         let ids: Vec<&str> = finding.with_consequences().map(|finding| finding.id.name()).collect();
         ids.join(" > ")
     };

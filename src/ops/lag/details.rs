@@ -1,6 +1,6 @@
 //! The details behind a group's verdict, which is its health: OK, WARN, ERR and so on.
 //!
-//! The lag tracker fills one [`Findings`] for each group in each polling round. A [`Cause`] says why a lag is unknown,
+//! The lag tracker fills one [`VerdictDetails`] for each group in each polling round. A [`Cause`] says why a lag is unknown,
 //! or names a problem that the rules of Burrow, LinkedIn's lag monitor, do not detect. A group "stands still" in a
 //! partition while its committed offset does not advance.
 
@@ -16,7 +16,7 @@ use crate::time::short_duration;
 
 /// What is known about a [`Group`](super::Group) in addition to the fields of its stable API.
 #[derive(Clone, Debug, Default)]
-pub struct Findings {
+pub struct VerdictDetails {
     /// The topics that its members subscribe to or are assigned.
     pub subscribed: BTreeSet<String>,
     /// The last subscription in `__consumer_offsets`, while the group shows none.

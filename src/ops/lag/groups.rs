@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use kt_client::admin::Admin;
 use kt_formats::TopicPartition;
 
-use super::{Cause, Findings, Group, PartitionLag, Report};
+use super::{Cause, Group, PartitionLag, Report, VerdictDetails};
 use crate::lag_policy::Policy;
 use crate::survey::groups::committed_offsets;
 use crate::survey::{GroupOffset, NOT_COMMITTED, SurveyedGroup};
@@ -26,12 +26,12 @@ impl From<SurveyedGroup> for Group {
             members: group.members,
             commits: 0,
             partitions: group.partitions.into_iter().map(PartitionLag::from).collect(),
-            findings: Findings {
+            findings: VerdictDetails {
                 subscribed: group.subscribed,
                 missing_topics: group.missing_topics,
                 of_group: group.failure.map(Cause::NotDescribed),
                 causes: hidden.map(|partition| (partition, Cause::HiddenTopic)).collect(),
-                ..Findings::default()
+                ..VerdictDetails::default()
             },
         }
     }

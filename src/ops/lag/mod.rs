@@ -26,7 +26,7 @@ mod trend;
 mod verdict;
 
 pub use ages::{record_ages, skipped_ages};
-pub use details::{Cause, Findings};
+pub use details::{Cause, VerdictDetails};
 pub use report::{Group, PartitionLag, Report};
 pub use tracker::{Options, Tracker};
 pub use verdict::{Commit, Rules, Verdict};

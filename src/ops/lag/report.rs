@@ -10,7 +10,7 @@ use std::sync::Arc;
 use kt_formats::TopicPartition;
 use kt_formats::check::Truth;
 
-use super::{Cause, Commit, Findings, Verdict};
+use super::{Cause, Commit, Verdict, VerdictDetails};
 use crate::findings::{Id, state_of_group};
 use crate::survey::{Member, NOT_COMMITTED, Partition, SHARE, Survey, Topic};
 
@@ -40,7 +40,7 @@ pub struct Group {
     pub commits: u64,
     /// The partitions of its topics that have a committed offset, a member or unread records, sorted.
     pub partitions: Vec<PartitionLag>,
-    pub findings: Findings,
+    pub findings: VerdictDetails,
 }
 
 #[derive(Clone, Debug)]

@@ -15,7 +15,7 @@ use serde_json::json;
 use super::Status;
 use super::disks::Disk;
 use crate::connect::status::Connector;
-use crate::findings::{self, Finding, Ignored, Snapshot};
+use crate::findings::{self, Ignored, Snapshot, StatusFinding};
 use crate::lag::Group;
 use crate::words::error_text;
 
@@ -32,11 +32,11 @@ pub fn problems(status: &Status) -> Vec<Problem> {
 }
 
 /// The findings that fail a check, each followed by its consequences.
-pub fn problems_among(findings: &[Finding]) -> Vec<Problem> {
+pub fn problems_among(findings: &[StatusFinding]) -> Vec<Problem> {
     let findings_with_consequences = findings
         .iter()
         .filter(|finding| finding.is_problem())
-        .flat_map(Finding::with_consequences);
+        .flat_map(StatusFinding::with_consequences);
 
     let problems = findings_with_consequences.map(|finding| Problem {
         what: finding.evidence(),
@@ -188,10 +188,10 @@ pub fn disk_text(disk: &Disk) -> String {
 }
 
 /// Like [`as_json`], with the findings.
-pub fn as_json_with(status: &Status, findings: &[Finding]) -> serde_json::Value {
+pub fn as_json_with(status: &Status, findings: &[StatusFinding]) -> serde_json::Value {
     let mut json = as_json(status, &problems_among(findings));
 
-    json["findings"] = findings.iter().map(Finding::as_json).collect();
+    json["findings"] = findings.iter().map(StatusFinding::as_json).collect();
     json
 }
 

@@ -14,7 +14,7 @@ use kt_frame::records::reading::{self, Clients};
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::explain::{self, Cause, Explanation};
-use kt_ops::findings::{Finding, Ignored};
+use kt_ops::findings::{Ignored, StatusFinding};
 use kt_ops::records::{self, Event, LeaderTimeouts, Partitions, Reader, Selection, Span};
 use kt_ops::words::shell_word;
 use serde_json::{Value, json};
@@ -151,7 +151,7 @@ fn cluster_options(ui: &Ui) -> String {
 }
 
 fn row(cause: &Cause, group: &str, cluster_options: &str) -> Value {
-    let finding = Finding::of_cause(cause, group);
+    let finding = StatusFinding::of_cause(cause, group);
 
     json!({
         "cause": cause.name(),

@@ -7,7 +7,7 @@ use kt_frame::ui::edits;
 use kt_frame::ui::progress::Work;
 use kt_frame::{CliError, CliResult, Ui};
 use kt_ops::connect::offsets::Offset;
-use kt_ops::connect::{Error, Restart, Spec, Step, Target, Workers};
+use kt_ops::connect::{Error, Restart, Spec, Step, TargetState, Workers};
 
 #[derive(Debug, clap::Args)]
 pub struct Chosen {
@@ -92,14 +92,14 @@ pub fn aim(
     session: &Session,
     connect: &Connect,
     chosen: Chosen,
-    target: Target,
+    target: TargetState,
 ) -> CliResult<Vec<String>> {
     let steps = plan(chosen.names(&connect.workers)?, |name| {
         Step::aim(&connect.workers, name, target)
     })?;
     let idle = match (steps.is_empty(), target) {
         (true, _) => "there are no connectors".to_owned(),
-        (_, Target::Running) => "nothing is paused or stopped".to_owned(),
+        (_, TargetState::Running) => "nothing is paused or stopped".to_owned(),
         _ => format!("{} already", target.name()),
     };
     make(ui, session, connect, &steps, &idle)

@@ -17,7 +17,7 @@ use kt_frame::cluster::{Choice, ConnectionOptions};
 use kt_frame::definition::{self, Effect, Subcommand, Verb};
 use kt_frame::process::shutdown;
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::connect::Target;
+use kt_ops::connect::TargetState;
 
 use self::changes::Chosen;
 use self::file::ConnectorArgs;
@@ -294,17 +294,17 @@ pub async fn run(ui: &mut Ui, session: &Session, args: Args) -> CliResult {
         } => {
             let (name, mut spec) = connector.read()?;
             let name = name.ok_or_else(|| CliError::usage("the connector has no name; add --name"))?;
-            if let Some(target) = state.as_deref().and_then(Target::named) {
+            if let Some(target) = state.as_deref().and_then(TargetState::named) {
                 (spec.definition.target, spec.sets_target) = (target, true);
             }
             changes::create(ui, session, connect, &name, &spec, replace)?;
             running.wait(ui, session, workers, &[name])
         }
         Command::Delete { names } => changes::delete(ui, session, connect, names),
-        Command::Pause(chosen) => changes::aim(ui, session, connect, chosen, Target::Paused).map(drop),
-        Command::Stop(chosen) => changes::aim(ui, session, connect, chosen, Target::Stopped).map(drop),
+        Command::Pause(chosen) => changes::aim(ui, session, connect, chosen, TargetState::Paused).map(drop),
+        Command::Stop(chosen) => changes::aim(ui, session, connect, chosen, TargetState::Stopped).map(drop),
         Command::Resume { chosen, running } => {
-            let names = changes::aim(ui, session, connect, chosen, Target::Running)?;
+            let names = changes::aim(ui, session, connect, chosen, TargetState::Running)?;
             running.wait(ui, session, workers, &names)
         }
         Command::Restart {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use kt_ops::command::Command;
-use kt_ops::connect::{Definition, Restart, Step, Target, Workers};
+use kt_ops::connect::{Definition, Restart, Step, TargetState, Workers};
 use kt_ops::words::HIDDEN;
 
 use super::{Proposal, Work, connector_form, connector_json, properties};
@@ -58,7 +58,7 @@ pub(super) struct Entered {
     /// The name in the pasted text.
     pub name: Option<String>,
     /// The initial state of a new connector.
-    pub target: Target,
+    pub target: TargetState,
     pub settings: BTreeMap<String, Setting>,
 }
 
@@ -68,7 +68,7 @@ impl Entered {
 
         Ok(Self {
             name: config.remove("name").filter(|name| !name.is_empty()),
-            target: Target::default(),
+            target: TargetState::default(),
             settings: config.into_iter().map(|(key, text)| (key, text.into())).collect(),
         })
     }
@@ -144,7 +144,7 @@ pub(super) fn define(visit: &Visit, exists: bool) -> Result<Proposal, Failure> {
     .option("name", name)
     .options(
         "state",
-        (!exists && after.target != Target::Running).then(|| after.target.name()),
+        (!exists && after.target != TargetState::Running).then(|| after.target.name()),
     );
     let words = words.options("config", shown.iter().map(|(key, value)| format!("{key}={value}")));
     let step = Step::define(&workers, name, before, Some(after))?;
@@ -160,12 +160,18 @@ pub(super) fn define(visit: &Visit, exists: bool) -> Result<Proposal, Failure> {
 pub(super) fn act(visit: &Visit) -> Result<Proposal, Failure> {
     let (workers, name) = (workers(visit)?, visit.params.required("connector")?);
     let (names, step) = match visit.params.required("verb")? {
-        "pause" => (("Pause", "connect pause"), Step::aim(&workers, name, Target::Paused)?),
+        "pause" => (
+            ("Pause", "connect pause"),
+            Step::aim(&workers, name, TargetState::Paused)?,
+        ),
         "resume" => (
             ("Resume", "connect resume"),
-            Step::aim(&workers, name, Target::Running)?,
+            Step::aim(&workers, name, TargetState::Running)?,
         ),
-        "stop" => (("Stop", "connect stop"), Step::aim(&workers, name, Target::Stopped)?),
+        "stop" => (
+            ("Stop", "connect stop"),
+            Step::aim(&workers, name, TargetState::Stopped)?,
+        ),
         "restart" => (
             ("Restart", "connect restart"),
             Step::restart(&workers, name, Restart::All)?,

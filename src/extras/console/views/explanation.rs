@@ -6,7 +6,7 @@ use std::time::Instant;
 use kt_formats::TopicPartition;
 use kt_ops::command::Command;
 use kt_ops::explain::{self, Cause, DEFAULT_OBSERVATION, Explanation};
-use kt_ops::findings::{Finding, Id, Ignored};
+use kt_ops::findings::{Id, Ignored, StatusFinding};
 use kt_ops::lag::Group;
 use maud::{Html, html};
 use tokio::sync::{Mutex, Semaphore};
@@ -193,7 +193,7 @@ fn cause_and_remedy(visit: &Visit, group: &str, mut cause: Cause) -> Html {
         _ => None,
     };
 
-    let finding = Finding::of_cause(&cause, group);
+    let finding = StatusFinding::of_cause(&cause, group);
     html! {
         p.title { (finding.what) }
         p.dim { (finding.effect) " " (advice.unwrap_or(&finding.advice)) }

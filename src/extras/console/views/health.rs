@@ -1,7 +1,7 @@
 //! The findings of `kt status`, as far as the user's roles show them.
 
 use kt_ops::command::Command;
-use kt_ops::findings::{self, Finding, Id, Ignored, Snapshot, Subjects};
+use kt_ops::findings::{self, Id, Ignored, Snapshot, StatusFinding, Subjects};
 use kt_ops::lag::Report;
 use kt_ops::status::Status;
 use kt_ops::status::report::unchecked_in;
@@ -84,12 +84,12 @@ fn sees_everything(visit: &Visit) -> bool {
     visit.rights.allow_everywhere(Right::Look)
 }
 
-fn is_shown(visit: &Visit, finding: &Finding) -> bool {
+fn is_shown(visit: &Visit, finding: &StatusFinding) -> bool {
     sees_everything(visit) || !links(visit, finding).is_empty()
 }
 
-fn item(visit: &Visit, finding: &Finding) -> Html {
-    let consequences: Vec<&Finding> = finding.consequences.iter().filter(|one| is_shown(visit, one)).collect();
+fn item(visit: &Visit, finding: &StatusFinding) -> Html {
+    let consequences: Vec<&StatusFinding> = finding.consequences.iter().filter(|one| is_shown(visit, one)).collect();
 
     // A command names the first of its subjects, which the user may not see.
     let is_about_visible = matches!(finding.subjects, Subjects::Nodes(_) | Subjects::Connector(_));
@@ -114,7 +114,7 @@ fn item(visit: &Visit, finding: &Finding) -> Html {
     }
 }
 
-fn evidence(visit: &Visit, finding: &Finding) -> Html {
+fn evidence(visit: &Visit, finding: &StatusFinding) -> Html {
     let text = match &finding.subjects {
         Subjects::Connector(name) if !may_see_cause(visit, name) => {
             format!("connector {name} has failed: {HIDDEN_CAUSE}")
@@ -140,7 +140,7 @@ fn may_see_cause(visit: &Visit, connector: &str) -> bool {
 }
 
 /// Links to those of its subjects that the user may see.
-fn links(visit: &Visit, finding: &Finding) -> Vec<Link> {
+fn links(visit: &Visit, finding: &StatusFinding) -> Vec<Link> {
     let (mut names, page): (Vec<&str>, _) = match &finding.subjects {
         Subjects::Nodes(ids) if finding.id == Id::ControllerDown => return node_links(visit, "Controller", ids),
         Subjects::Nodes(ids) => return node_links(visit, "Broker", ids),

@@ -14,7 +14,7 @@ use super::load::{File, parse, parse_json};
 use super::placeholders::{self, ValueKind};
 use super::yaml::Node;
 use super::{Document, Reading, flatten};
-use crate::connect::{Config, Definition, Spec, Target};
+use crate::connect::{Config, Definition, Spec, TargetState};
 
 pub const STRIMZI: &str = "KafkaConnector";
 /// Stands in for the kind of the REST API's JSON, which has none.
@@ -69,7 +69,7 @@ fn read_spec(document: Document<'_>) -> Result<(Option<String>, Spec), Fault> {
         // A bare config.
         let definition = Definition {
             config: read_config(node)?,
-            target: Target::default(),
+            target: TargetState::default(),
         };
         (node.get("name"), definition)
     };
@@ -123,14 +123,16 @@ fn strimzi_definition(node: Node<'_>) -> Result<Definition, Fault> {
 
     let target = match read_target_state(spec.get("state"))? {
         Some(target) => target,
-        None if spec.get("pause").is_true() => Target::Paused,
-        None => Target::default(),
+        None if spec.get("pause").is_true() => TargetState::Paused,
+        None => TargetState::default(),
     };
     Ok(Definition { config, target })
 }
 
-fn read_target_state(node: Node<'_>) -> Result<Option<Target>, Fault> {
-    node.if_present().map(|node| node.one_of(&Target::NAMES)).transpose()
+fn read_target_state(node: Node<'_>) -> Result<Option<TargetState>, Fault> {
+    node.if_present()
+        .map(|node| node.one_of(&TargetState::NAMES))
+        .transpose()
 }
 
 /// Adds a connector's document to `desired`, with a note for each key that only Strimzi's operator can act on. A

@@ -11,7 +11,7 @@ use kt_frame::cluster::workers::Running;
 use kt_frame::{CliResult, Ui};
 use kt_ops::apply::Fault;
 use kt_ops::apply::desired_state::DesiredState;
-use kt_ops::connect::{Step, Target, drift};
+use kt_ops::connect::{Step, TargetState, drift};
 use kt_ops::plan::Edit;
 
 #[derive(Debug, clap::Args)]
@@ -84,7 +84,7 @@ impl Connectors {
         let running = wanted
             .connectors
             .iter()
-            .filter(|(_, (_, spec))| spec.definition.target == Target::Running);
+            .filter(|(_, (_, spec))| spec.definition.target == TargetState::Running);
         let mut names = BTreeSet::from_iter(running.map(|(name, _)| name.clone()));
         let changed = self
             .steps

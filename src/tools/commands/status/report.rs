@@ -9,7 +9,7 @@ use kt_formats::printable;
 use kt_frame::ui::table::{self, Shape};
 use kt_frame::ui::{Format, count};
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::findings::Finding;
+use kt_ops::findings::StatusFinding;
 use kt_ops::lag::Group;
 use kt_ops::status::Status;
 use kt_ops::status::report::{as_json_with, connectors, disk_text, is_healthy, problems_among, unchecked};
@@ -18,7 +18,7 @@ use kt_ops::time::rough_duration;
 /// How many groups, disks and topics the text shows.
 const MAX_ITEMS: usize = 5;
 
-pub fn print(ui: &mut Ui, status: &Status, findings: &[Finding]) -> CliResult {
+pub fn print(ui: &mut Ui, status: &Status, findings: &[StatusFinding]) -> CliResult {
     match ui.format() {
         Format::Json => {
             let document = as_json_with(status, findings);
@@ -30,7 +30,7 @@ pub fn print(ui: &mut Ui, status: &Status, findings: &[Finding]) -> CliResult {
     }
 }
 
-pub fn write_text(out: &mut dyn Write, s: &Status, findings: &[Finding]) -> io::Result<()> {
+pub fn write_text(out: &mut dyn Write, s: &Status, findings: &[StatusFinding]) -> io::Result<()> {
     let cluster = s.cluster_id.as_deref().unwrap_or("unknown");
     writeln!(
         out,
@@ -71,7 +71,7 @@ pub fn write_text(out: &mut dyn Write, s: &Status, findings: &[Finding]) -> io::
         Truth::Unknown(_) => writeln!(out, "\nNo problems found, but some checks could not run.")?,
         Truth::No => {}
     }
-    if !findings.iter().any(Finding::is_problem) {
+    if !findings.iter().any(StatusFinding::is_problem) {
         for check in kt_ops::status::report::skipped_checks(s) {
             writeln!(out, "  not checked: {check}")?;
         }
@@ -145,7 +145,7 @@ pub(super) fn stopped_groups(status: &Status, lag_command: &str) -> Option<Strin
     })
 }
 
-fn write_finding(out: &mut dyn Write, finding: &Finding) -> io::Result<()> {
+fn write_finding(out: &mut dyn Write, finding: &StatusFinding) -> io::Result<()> {
     let mark = if finding.is_problem() { "!" } else { "Risk:" };
     writeln!(out, "\n{mark} {} [{}]", finding.evidence(), finding.id.name())?;
 

@@ -3,7 +3,7 @@
 use kt_client::{ApiError, wording};
 use kt_formats::printable;
 use kt_frame::ui::live::Rounds;
-use kt_ops::findings::Finding;
+use kt_ops::findings::StatusFinding;
 use kt_ops::status::Status;
 use ratatui::style::{Color, Style};
 use ratatui::text::Line;
@@ -28,7 +28,7 @@ impl Screen {
 }
 
 impl Rounds for Screen {
-    type Round = Result<(Status, Vec<Finding>), ApiError>;
+    type Round = Result<(Status, Vec<StatusFinding>), ApiError>;
 
     fn add(&mut self, round: Self::Round) {
         let mut text = Vec::new();
