@@ -69,54 +69,94 @@ async fn refuse_hidden_groups(admin: &Admin) -> Result<(), Error> {
 impl DeleteGroups {
     #[boxed]
     pub async fn plan(&self, admin: &Admin, front: &mut dyn Front) -> Result<GroupDeletion, Error> {
-        let kind = self.kind;
         if self.checks_first {
-            self.check_names(admin).await?;
+            self.plan_with_checks(admin, front).await
+        } else {
+            self.plan_like_kafka(admin, front).await
         }
+    }
 
+    async fn plan_like_kafka(&self, admin: &Admin, front: &mut dyn Front) -> Result<GroupDeletion, Error> {
+        let kind = self.kind;
         let mut names = self.groups.resolve(admin, kind).await?;
-        if self.checks_first && names.is_empty() {
-            refuse_hidden_groups(admin).await?;
-        }
-        let may_hide_offsets = self.checks_first && self.warn_of_hidden(admin, &names, front).await;
+        let mut deletion = GroupDeletion::empty();
 
         // The states are read after the wait, because the checks go by them.
         wait_until_inactive(admin, kind, &names, self.wait_inactive, front).await?;
-        let mut refused = Items::new();
-        let mut suspects = Suspects::default();
         if kind != Kind::Consumer {
-            (names, refused) = check_states(kind, names, &self.listings(admin).await?);
-        } else if self.checks_first {
-            suspects = overwriting::check_deletion(admin, &names, &|_, _| true, self.wait_inactive, front).await?;
+            (names, deletion.refused) = check_states(kind, names, &self.groups.list_all(admin, kind).await?);
         }
 
-        let mut internal_topics = HashMap::new();
-        if self.deletes_internal_topics {
-            match find_internal_topics(admin, &names, front).await {
-                Ok(found) => internal_topics = found,
-                // Once a group is deleted, nothing tells which topics were its own.
-                Err(e) if self.checks_first => {
-                    return Err(e.about("no group was deleted: cannot find the internal topics").into());
-                }
-                Err(e) => front.warn(Warning::UnknownInternalTopics(e)),
-            }
+        match self.internal_topics(admin, &names, front).await {
+            Ok(found) => deletion.internal_topics = found,
+            Err(e) => front.warn(Warning::UnknownInternalTopics(e)),
         }
 
-        let changes = names.into_iter().map(|group| DeletePartlyVisibleGroup {
-            change: DeleteGroup { kind, group },
+        let may_hide_offsets = false;
+        deletion.plan = self.plan_of(names, may_hide_offsets);
+        Ok(deletion)
+    }
+
+    async fn plan_with_checks(&self, admin: &Admin, front: &mut dyn Front) -> Result<GroupDeletion, Error> {
+        let kind = self.kind;
+        self.check_names(admin).await?;
+
+        let mut names = self.groups.resolve(admin, kind).await?;
+        if names.is_empty() {
+            refuse_hidden_groups(admin).await?;
+        }
+        let may_hide_offsets = self.warn_of_hidden(admin, &names, front).await;
+        let mut deletion = GroupDeletion::empty();
+
+        wait_until_inactive(admin, kind, &names, self.wait_inactive, front).await?;
+        if kind == Kind::Consumer {
+            deletion.suspects =
+                overwriting::check_deletion(admin, &names, &|_, _| true, self.wait_inactive, front).await?;
+        } else {
+            (names, deletion.refused) = check_states(kind, names, &self.listings(admin).await?);
+        }
+
+        // Once a group is deleted, nothing tells which topics were its own.
+        let found = self.internal_topics(admin, &names, front).await;
+        deletion.internal_topics =
+            found.map_err(|e| e.about("no group was deleted: cannot find the internal topics"))?;
+
+        deletion.plan = self.plan_of(names, may_hide_offsets);
+        deletion.make_all_or_none(self.expected_errors());
+
+        self.review(admin, &deletion).await?;
+        Ok(deletion)
+    }
+
+    fn plan_of(&self, groups: Vec<String>, may_hide_offsets: bool) -> Plan<DeletePartlyVisibleGroup> {
+        Plan::of(groups.into_iter().map(|group| DeletePartlyVisibleGroup {
+            change: DeleteGroup { kind: self.kind, group },
             may_hide_offsets,
-        });
-        let mut deletion = GroupDeletion {
-            plan: Plan::of(changes),
-            refused,
-            internal_topics,
-            suspects,
-        };
+        }))
+    }
 
-        if self.checks_first {
-            deletion.make_all_or_none(self.expected_errors());
+    /// The internal topics that go with each group. Fails if any group cannot be described.
+    async fn internal_topics(
+        &self,
+        admin: &Admin,
+        groups: &[String],
+        front: &mut dyn Front,
+    ) -> Result<HashMap<String, Vec<String>>, ApiError> {
+        let mut topics = HashMap::new();
+        if !self.deletes_internal_topics {
+            return Ok(topics);
         }
 
+        let mut warnings = Vec::new();
+        for (group, described) in admin.describe_streams_groups(groups).await {
+            topics.insert(group, internal_topics::of(&described?, &mut warnings));
+        }
+
+        warnings.into_iter().for_each(|warning| front.warn(warning));
+        Ok(topics)
+    }
+
+    async fn review(&self, admin: &Admin, deletion: &GroupDeletion) -> Result<(), Error> {
         // A regular expression may match more groups than the user expects.
         let may_surprise = matches!(self.groups, Groups::Matching(_) | Groups::Selected(_));
         let occasion = if may_surprise {
@@ -124,10 +164,9 @@ impl DeleteGroups {
         } else {
             Occasion::Named
         };
-        let topics = internal_topics::deletion(deletion.internal_topics.values().flatten().cloned());
-        Gate::review(admin, &[deletion.plan.edits(), topics.edits()].concat(), occasion).await?;
 
-        Ok(deletion)
+        let topics = internal_topics::deletion(deletion.internal_topics.values().flatten().cloned());
+        Gate::review(admin, &[deletion.plan.edits(), topics.edits()].concat(), occasion).await
     }
 
     /// Deleting all groups, or those of a pattern, is the usual way to clean up the inactive ones among them.
@@ -208,10 +247,10 @@ impl DeleteGroups {
         })
     }
 
-    /// The groups with their states. Kafka's script lists all groups, which needs every broker. kt asks only the
-    /// coordinators of named groups, unless one of them cannot be described.
+    /// The groups with their states. Listing all groups needs every broker, so this asks only the coordinators of named
+    /// groups, unless one of them cannot be described.
     async fn listings(&self, admin: &Admin) -> Result<Vec<GroupListing>, Error> {
-        if self.checks_first && matches!(self.groups, Groups::Named(_)) {
+        if matches!(self.groups, Groups::Named(_)) {
             let states = self.states(admin).await;
 
             if states.iter().all(|(_, state)| is_alive(state)) {
@@ -230,6 +269,15 @@ impl DeleteGroups {
 }
 
 impl GroupDeletion {
+    fn empty() -> Self {
+        Self {
+            plan: Plan::of([]),
+            refused: Items::new(),
+            internal_topics: HashMap::new(),
+            suspects: Suspects::default(),
+        }
+    }
+
     fn make_all_or_none(&mut self, is_expected: IsExpected) {
         let plan = std::mem::replace(&mut self.plan, Plan::of([]));
 
@@ -299,23 +347,6 @@ impl Operation for DeleteGroups {
 
 fn is_alive(state: &Result<GroupState, ApiError>) -> bool {
     state.as_ref().is_ok_and(|state| *state != GroupState::Dead)
-}
-
-/// Each group's internal topics. Fails if any group cannot be described.
-async fn find_internal_topics(
-    admin: &Admin,
-    groups: &[String],
-    front: &mut dyn Front,
-) -> Result<HashMap<String, Vec<String>>, ApiError> {
-    let mut topics = HashMap::new();
-    let mut warnings = Vec::new();
-
-    for (group, described) in admin.describe_streams_groups(groups).await {
-        topics.insert(group, internal_topics::of(&described?, &mut warnings));
-    }
-
-    warnings.into_iter().for_each(|warning| front.warn(warning));
-    Ok(topics)
 }
 
 /// Kafka's checks of share groups and streams groups before it sends the request. Returns the groups that pass, and
