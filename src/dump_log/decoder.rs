@@ -1,18 +1,16 @@
 //! Decodes keys and values to text or JSON. Kafka: the `MessageParser`s of `DumpLogSegments`,
 //! `org.apache.kafka.tools.api`.
 
-use serde_json::{Value, json};
-
-use crate::{Error, Result};
 use kt_formats::internal_topic::keyed::{KeyedError, schemas, split_version};
 use kt_formats::internal_topic::record::{group, share, txn};
 use kt_formats::internal_topic::{self as internal, RecordType, java_utf8, metadata};
+use kt_formats::record::RecordError;
 use kt_formats::wire::protocol::constant_name;
-
-use kt_ops::records::{self, Received};
+use kt_records::Received;
+use serde_json::{Value, json};
 
 use super::text;
-use kt_formats::record::RecordError;
+use crate::{Error, Result};
 
 mod consumer_protocol;
 mod remote_log;
@@ -240,7 +238,7 @@ impl Decoder {
     }
 }
 
-impl records::Decoder for Decoder {
+impl kt_records::Decoder for Decoder {
     fn decode(&self, record: &Received<'_>, then: &mut dyn FnMut(&Received<'_>)) -> Result<(), String> {
         let fields = Fields {
             offset: record.offset,

@@ -32,15 +32,14 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use kt_formats::internal_topic::DecodeError;
-use kt_formats::log::inspect::InspectError;
-use kt_formats::record::RecordError;
-use kt_ops::jq::Query;
-
 pub use blocks::OutFile;
 pub use decoder::{Decoder, Plain};
 pub use java::split_commas;
 pub use json::Writer as Json;
+use kt_formats::internal_topic::DecodeError;
+use kt_formats::log::inspect::InspectError;
+use kt_formats::record::RecordError;
+use kt_records::jq::Query;
 use report::Report;
 pub use search::has_segments;
 pub use selection::Selection;

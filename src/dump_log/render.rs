@@ -4,14 +4,13 @@
 use std::sync::Arc;
 use std::sync::mpsc::SyncSender;
 
-use crate::{Error, Result};
 use kt_formats::TopicPartition;
 use kt_formats::log::inspect::{FileBatch, Format};
 use kt_formats::record::legacy::LegacyBatch;
 use kt_formats::record::{Batch, BatchHeader, Compression, Record};
 use kt_java::output::Older;
-use kt_ops::jq::records::Failure;
-use kt_ops::jq::{Applied, Query};
+use kt_records::jq::records::Failure;
+use kt_records::jq::{Applied, Query};
 
 use super::decoder::{Decoder, Fields};
 use super::marks::{Marker, Marks};
@@ -19,6 +18,7 @@ use super::salvage::Transactions;
 use super::selection::{Selection, received};
 use super::shown::Shown;
 use super::{json, text};
+use crate::{Error, Result};
 
 /// Text is sent on once it exceeds this many bytes.
 const PIECE_BYTES: usize = 256 << 10;

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use kt_formats::record::legacy::LegacyRecord;
 use kt_formats::record::{BatchHeader, Header, Record};
-use kt_ops::records::{self, Filter, Received};
+use kt_records::{Filter, Received};
 
 use crate::decoder::Decoder;
 use crate::{Error, Result};
@@ -19,7 +19,7 @@ pub struct Selection {
     pub producer_id: Option<i64>,
     pub filters: Vec<Filter>,
     /// What reads keys and values before they are filtered and shown.
-    pub schemas: Option<Box<dyn records::Decoder>>,
+    pub schemas: Option<Box<dyn kt_records::Decoder>>,
     /// Set once a record or an index entry has been selected.
     pub has_match: AtomicBool,
 }
@@ -88,7 +88,7 @@ impl Selection {
 
     /// A record that cannot be decoded matches, so that printing it reports the error.
     fn matches(&self, record: &Received<'_>, decoder: Decoder) -> Result<bool, String> {
-        let decoder: &dyn records::Decoder = match &self.schemas {
+        let decoder: &dyn kt_records::Decoder = match &self.schemas {
             _ if decoder.changes_text() => &decoder,
             Some(schemas) => &**schemas,
             None => return Filter::test_all(&self.filters, record),

@@ -6,7 +6,7 @@ use kt_formats::TopicPartition;
 use kt_formats::internal_topic::control::ControlType;
 use kt_formats::record::legacy::LegacyRecord;
 use kt_formats::record::{self, BatchHeader, TimestampType};
-use kt_ops::records::{OwnedRecord, Received, Record, Timestamp};
+use kt_records::{OwnedRecord, Received, Record, Timestamp};
 
 use crate::marks::Marks;
 use crate::{Result, salvage, text};

@@ -1,7 +1,7 @@
 //! Splits a line into the fields of a JSON object, and parses only those that are asked for.
 
 use kt_formats::text::json;
-use kt_ops::records::members::{self, Name};
+use kt_records::members::{self, Name};
 use serde_json::Value;
 use serde_json::value::RawValue;
 

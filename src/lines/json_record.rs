@@ -4,10 +4,10 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use chrono::Utc;
-use kt_ops::records::decode::Primitive;
-use kt_ops::records::members;
-use kt_ops::records::path::Part;
-use kt_ops::time::{parse_time, record_timestamp};
+use kt_common::time::{parse_time, record_timestamp};
+use kt_records::decode::Primitive;
+use kt_records::members;
+use kt_records::path::Part;
 use serde_json::Value;
 
 use crate::json_line::Object;

@@ -3,8 +3,8 @@
 use std::fmt;
 use std::path::{Path, PathBuf};
 
+use kt_common::words::shell_word;
 use kt_formats::TopicPartition;
-use kt_ops::words::shell_word;
 
 use super::problem::Problem;
 use super::targets;

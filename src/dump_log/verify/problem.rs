@@ -2,8 +2,8 @@
 
 use std::path::PathBuf;
 
+use kt_common::words::{count, size};
 use kt_formats::TopicPartition;
-use kt_ops::words::{count, size};
 
 use crate::scan::DamageKind;
 

@@ -9,8 +9,8 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use kt_broker::control::Traffic;
+use kt_common::words::{count, shell_word};
 use kt_formats::wire::api::ApiKey;
-use kt_ops::words::{count, shell_word};
 use kt_pipeline::expect::delivery::Output;
 use rand::SeedableRng;
 use rand::rngs::StdRng;

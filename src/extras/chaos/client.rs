@@ -9,9 +9,9 @@ use kt_client::producer::{Identity, Options, Outgoing, Producer};
 use kt_client::props::Properties;
 use kt_client::{Bootstrap, ConnectConfig};
 use kt_formats::TopicPartition;
-use kt_ops::records::Received;
-use kt_ops::storage::{self, Extent};
 use kt_pipeline::Error;
+use kt_records::Received;
+use kt_records::storage::{self, Extent};
 
 use crate::input::InputRecord;
 use crate::{Host, Result, Sandbox};

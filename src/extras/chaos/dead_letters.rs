@@ -3,9 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kt_ops::records::Received;
-use kt_ops::words::count;
+use kt_common::words::count;
 use kt_pipeline::expect::delivery::Differences;
+use kt_records::Received;
 
 use crate::Result;
 use crate::baseline::Baseline;

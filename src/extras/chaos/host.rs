@@ -6,7 +6,7 @@ use std::time::Duration;
 use futures_util::future::LocalBoxFuture;
 use kt_broker::{Cluster, ClusterBuilder};
 use kt_client::props::Properties;
-use kt_ops::records::Selection;
+use kt_records::Selection;
 use tokio::process::Command;
 
 use crate::{HostError, InputFile, Outcome, Scenario};

@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeSet, HashMap};
 
+use kt_common::words::count;
 use kt_formats::topic_name::SCHEMAS;
-use kt_ops::records::Received;
-use kt_ops::storage::Extent;
-use kt_ops::words::count;
+use kt_records::Received;
+use kt_records::storage::Extent;
 use rand::RngExt;
 use rand::rngs::StdRng;
 

@@ -1,6 +1,6 @@
 //! Turns the evidence of a run into a verdict.
 
-use kt_ops::words::count;
+use kt_common::words::count;
 use kt_pipeline::expect::delivery::{Delivered, Differences, Output};
 
 use crate::baseline::Baseline;

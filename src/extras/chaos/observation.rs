@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use kt_ops::records::Received;
 use kt_pipeline::expect::delivery::{Delivered, Output};
+use kt_records::Received;
 
 use crate::run::Run;
 use crate::shell::{Shell, ShellResult};

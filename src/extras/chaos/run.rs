@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use kt_broker::control::{ControlError, Instruction, Probe};
+use kt_common::words::count;
 use kt_formats::files::ScratchDir;
-use kt_ops::records::Selection;
-use kt_ops::words::count;
+use kt_records::Selection;
 
 use crate::client::{Client, Layout};
 use crate::driver::Driver;

@@ -1,6 +1,6 @@
 //! What a scenario has shown, and the usual cause of each finding.
 
-use kt_ops::words::count;
+use kt_common::words::count;
 use kt_pipeline::expect::delivery::Delivered;
 
 use crate::Error;

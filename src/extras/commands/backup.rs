@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use chrono::{DateTime, SecondsFormat};
+use kt_changes::plan::Reviewer;
 use kt_client::wording;
 use kt_copy::backup::{Backup, Keys, PartitionSummary, Place};
 use kt_frame::args::kind::OptionKind;
@@ -16,7 +17,6 @@ use kt_frame::ui::progress::Work;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliResult, Ui};
 use kt_java::lang::now_ms;
-use kt_ops::plan::Reviewer;
 use serde_json::{Value, json};
 
 use crate::copy::forms;

@@ -5,9 +5,12 @@ mod inspect;
 use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
+use kt_apply::connect::Workers;
 use kt_broker::control::Controls;
+use kt_changes::journal::Journal;
 use kt_client::props::Properties;
 use kt_client::{Bootstrap, ConnectConfig};
+use kt_common::origin::Origin;
 use kt_console::{Cluster, Config, Console, Host, Nodes, Options};
 use kt_frame::args::tool::Purpose;
 use kt_frame::cluster::Session;
@@ -17,9 +20,6 @@ use kt_frame::definition::{Command, Effect, Runtime, Verb};
 use kt_frame::process::system;
 use kt_frame::server::{LogArgs, StopCondition};
 use kt_frame::{CliError, CliResult, Dialect, Ui};
-use kt_ops::connect::Workers;
-use kt_ops::journal::Journal;
-use kt_ops::origin::Origin;
 
 pub(crate) static COMMAND: Command = Command {
     name: "ui",
@@ -148,7 +148,7 @@ pub(crate) async fn start_embedded(
     };
     // A broker in a container may have no home for a journal.
     let journal = journal
-        .map(kt_ops::journal::Journal::at)
+        .map(kt_changes::journal::Journal::at)
         .or_else(|| changes::journal().ok().flatten());
     let options = Options {
         host: host.to_owned(),
@@ -197,7 +197,7 @@ fn clusters(ui: &mut Ui, session: &Session) -> CliResult<Vec<Cluster>> {
     let mut first = cluster(&choice, &contexts, server.has_yes())?;
     // The environment names only one registry and one set of workers.
     if let Some(url) = workers::known_url(&choice) {
-        first.connect.props.set(kt_ops::connect::URL, url);
+        first.connect.props.set(kt_apply::connect::URL, url);
     }
     #[cfg(feature = "schemas")]
     if let Some(url) = kt_frame::records::registry::known_url(choice.props()) {

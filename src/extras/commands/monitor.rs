@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use kt_common::lag_policy;
 use kt_frame::args::http::HttpArgs;
 use kt_frame::args::kind::OptionKind;
 use kt_frame::args::lag::PolicyArgs;
@@ -14,8 +15,8 @@ use kt_frame::cluster::{Choice, ConnectionOptions, Session, Source};
 use kt_frame::definition::{self, Command, Effect, Runtime, Verb};
 use kt_frame::server::{LogArgs, StopCondition};
 use kt_frame::{CliError, CliResult, Dialect, Ui};
+use kt_health::lag;
 use kt_monitor::{Cluster, Monitor, Protection, Receivers, Webhook, burrow_config};
-use kt_ops::{lag, lag_policy};
 
 pub(crate) static COMMAND: Command = Command {
     name: "monitor",

@@ -9,7 +9,7 @@ use kt_client::{ApiError, config_def, config_providers, java_class};
 use kt_connect_plugins::catalog::{self, Role};
 use kt_connect_plugins::config::{Importance, Key, Type, Valid, with_prefix};
 use kt_connect_plugins::{Config, ConfigDef, Error, Props};
-use kt_ops::storage::Topic;
+use kt_records::storage::Topic;
 
 use crate::Mode;
 use crate::connectors::{self, Connector, USE_KAFKAS};

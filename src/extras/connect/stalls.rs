@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use kt_client::props::Properties;
-use kt_ops::stalls::StallWatch;
+use kt_common::stalls::StallWatch;
 use parking_lot::Mutex;
 use serde_json::{Value as Json, json};
 

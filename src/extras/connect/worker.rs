@@ -7,7 +7,7 @@ use kt_client::ApiError;
 use kt_client::admin::Admin;
 use kt_client::props::Properties;
 use kt_formats::boxed;
-use kt_ops::storage::Topic;
+use kt_records::storage::Topic;
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;

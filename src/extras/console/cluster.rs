@@ -5,13 +5,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
+use kt_apply::connect::{self, Workers};
 use kt_client::admin::Admin;
 use kt_client::props::Properties;
 use kt_client::{ApiError, ConnectConfig};
-use kt_ops::connect::{self, Workers};
-use kt_ops::liveness;
-use kt_ops::origin::Origin;
-use kt_ops::records::{Decoder, Spelling};
+use kt_common::liveness;
+use kt_common::origin::Origin;
+use kt_records::{Decoder, Spelling};
 use parking_lot::Mutex;
 use serde_json::Value;
 use tokio::sync::OnceCell;
@@ -160,7 +160,7 @@ impl Opened {
     /// What decodes records with the schemas of its registry, if it has one.
     #[cfg(feature = "schemas")]
     pub fn schema_decoders(&self, spelling: Spelling) -> Result<Vec<Box<dyn Decoder>>, Failure> {
-        use kt_ops::records::decode::SchemaDecoder;
+        use kt_records::decode::SchemaDecoder;
         use kt_schemas::record::Dialect;
 
         let Some(registry) = self.registry().map_err(|e| Failure::invalid(e.to_string()))? else {

@@ -1,4 +1,4 @@
-//! The web console. Its pages show what [`kt_ops`] finds, and its forms lead to plans that are shown before they are
+//! The web console. Its pages show what the packages below it find, and its forms lead to plans that are shown before they are
 //! applied. Pages are rendered here, with templates that escape all text.
 //!
 //! `watch` asks each cluster in rounds, `views` render pages from `parts`, and `change` leads from a form to a plan to the
@@ -30,15 +30,14 @@ mod watch;
 use std::io;
 use std::sync::Arc;
 
+pub use cluster::{Cluster, Host, Nodes};
+use kt_changes::journal::Journal;
 use kt_client::config::Address;
 use kt_formats::boxed;
 use kt_http::{Limits, Server};
-use kt_ops::journal::Journal;
+pub use team::check::{Finding, Inspection, InspectionError, UserView, VisibleResource};
 use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
-
-pub use cluster::{Cluster, Host, Nodes};
-pub use team::check::{Finding, Inspection, InspectionError, UserView, VisibleResource};
 pub use {access::pages, team::config::Config};
 
 use crate::cluster::Opened;

@@ -3,9 +3,9 @@
 use axum::http::StatusCode;
 use axum::response::Response;
 use kt_client::ApiError;
+use kt_common::command::Command;
+use kt_common::harm::{HarmId, Refused};
 use kt_formats::wire::ErrorCode;
-use kt_ops::command::Command;
-use kt_ops::harm::{HarmId, Refused};
 use maud::Html;
 use serde_json::Value;
 
@@ -194,8 +194,8 @@ impl From<ApiError> for Failure {
     }
 }
 
-impl From<kt_ops::connect::Error> for Failure {
-    fn from(e: kt_ops::connect::Error) -> Self {
+impl From<kt_apply::connect::Error> for Failure {
+    fn from(e: kt_apply::connect::Error) -> Self {
         match e.is_general() {
             true => Self::away("The Connect workers cannot be used", e.to_string()),
             false => Self::invalid(e.to_string()),
@@ -213,11 +213,11 @@ impl From<kt_schemas::client::ClientError> for Failure {
     }
 }
 
-impl From<kt_ops::writes::Error> for Failure {
-    fn from(e: kt_ops::writes::Error) -> Self {
+impl From<kt_changes::writes::Error> for Failure {
+    fn from(e: kt_changes::writes::Error) -> Self {
         match e {
-            kt_ops::writes::Error::Harm(refused) => refused.into(),
-            kt_ops::writes::Error::Request(e) => e.into(),
+            kt_changes::writes::Error::Harm(refused) => refused.into(),
+            kt_changes::writes::Error::Request(e) => e.into(),
             other => Self::invalid(other.to_string()),
         }
     }

@@ -4,7 +4,7 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use kt_ops::lag::{Group, Report};
+use kt_health::lag::{Group, Report};
 
 const SLOTS: usize = 120;
 /// Each takes 1.5 KiB.
@@ -241,7 +241,7 @@ impl History {
 #[cfg(test)]
 mod tests {
     use kt_formats::TopicPartition;
-    use kt_ops::lag::{PartitionLag, Verdict};
+    use kt_health::lag::{PartitionLag, Verdict};
 
     use super::*;
 

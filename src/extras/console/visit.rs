@@ -4,7 +4,7 @@ use std::fmt::Display;
 use std::str::FromStr;
 use std::sync::Arc;
 
-use kt_ops::command::Command;
+use kt_common::command::Command;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
 use crate::Shared;
@@ -67,7 +67,7 @@ impl Params {
     }
 
     pub fn time_ms(&self, name: &str) -> Result<Option<i64>, Failure> {
-        let parse = |text| kt_ops::time::parse_time(text, chrono::Utc::now()).map_err(Failure::invalid);
+        let parse = |text| kt_common::time::parse_time(text, chrono::Utc::now()).map_err(Failure::invalid);
         self.get(name).map(parse).transpose()
     }
 

@@ -6,9 +6,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kt_client::admin::Admin;
-use kt_ops::lag::{self, Group, Report, Tracker};
-use kt_ops::status::{self, Status};
-use kt_ops::survey::{self, Survey};
+use kt_common::survey::{self, Survey};
+use kt_health::lag::{self, Group, Report, Tracker};
+use kt_health::status::{self, Status};
 use parking_lot::{Mutex, RwLock};
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, timeout};

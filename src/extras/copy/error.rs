@@ -4,10 +4,12 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::path::{Path, PathBuf};
 
+use kt_changes::operations;
 use kt_client::{ApiError, producer};
+use kt_common::harm;
 use kt_formats::TopicPartition;
 use kt_formats::record::RecordError;
-use kt_ops::{harm, operations, storage};
+use kt_records::storage;
 
 pub(crate) type Result<T = (), E = Error> = std::result::Result<T, E>;
 

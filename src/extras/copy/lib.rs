@@ -43,7 +43,7 @@ pub use catalog::SchemaTranslator;
 pub use cluster::restore_groups;
 pub use error::Error;
 pub use inventory::{Inventory, Schema, Snapshot, Topic, With};
-pub use kt_ops::progress::Watcher;
+pub use kt_common::progress::Watcher;
 pub use options::{Handover, NewerKeys, Options, Start};
 pub use planning::job::{Job, Target};
 pub use planning::look_ahead::DryRun;

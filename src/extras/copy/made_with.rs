@@ -4,7 +4,7 @@
 use kt_formats::TopicPartition;
 use kt_formats::check::Truth;
 use kt_formats::record::Record;
-use kt_ops::records::{self, Filter, Selection};
+use kt_records::{Filter, Selection};
 
 use crate::compare::digests::may_have_schema_id;
 use crate::transfer::mask::Mask;
@@ -114,7 +114,7 @@ impl StoredFilters {
                 return Truth::Unknown(());
             }
 
-            records::Record::of(partition, record, |record| {
+            kt_records::Record::of(partition, record, |record| {
                 filter.evaluate(&record.received).map_reason(drop)
             })
         });

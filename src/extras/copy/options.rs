@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
 
+use kt_changes::plan::Reviewer;
+use kt_common::harm::{Harm, HarmId};
 use kt_formats::TopicPartition;
-use kt_ops::harm::{Harm, HarmId};
-use kt_ops::plan::Reviewer;
-use kt_ops::records::Selection;
+use kt_records::Selection;
 
 use crate::cluster::configs::Rejection;
 use crate::error::Result;

@@ -6,10 +6,10 @@
 use std::collections::{BTreeSet, HashMap};
 
 use bytes::Bytes;
+use kt_changes::groups::Kind;
 use kt_client::admin::{Admin, NewTopic};
 use kt_formats::record::{BatchOptions, RecordBatchBuilder};
 use kt_formats::{TopicPartition, boxed};
-use kt_ops::groups::Kind;
 
 use crate::Watcher;
 use crate::accounting::shortfall::Shortfall;

@@ -4,7 +4,7 @@ use std::collections::HashSet;
 use std::time::Duration;
 
 use kt_java::lang::now_ms;
-use kt_ops::records::path;
+use kt_records::path;
 use rand::{RngExt, SeedableRng};
 
 use crate::keys::{self, Coverage};

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use kt_ops::records::path;
+use kt_records::path;
 use kt_schemas::Schema;
 use kt_schemas::blueprint::{Blueprint, Form};
 use kt_schemas::record::{self, Dialect, Encoder, Framed};

@@ -3,8 +3,8 @@
 use std::ops::RangeInclusive;
 use std::str::FromStr;
 
-use kt_ops::records::path::{Part, Path, Step};
-use kt_ops::time::parse_time;
+use kt_common::time::parse_time;
+use kt_records::path::{Part, Path, Step};
 use kt_schemas::value::{self, Value};
 
 use crate::meaning::{self, Meaning};

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use chrono::{DateTime, SecondsFormat, TimeDelta, Utc};
 use kt_formats::{TopicPartition, printable};
-use kt_ops::lag::{Cause, Group, Report, Verdict};
+use kt_health::lag::{Cause, Group, Report, Verdict};
 use serde_json::{Value, json};
 use tokio::time::Instant;
 

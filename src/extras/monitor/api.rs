@@ -9,7 +9,7 @@ use axum::http::request::Parts;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{delete, get};
-use kt_ops::lag::{Commit, Group, PartitionLag, Report, Rules, Verdict};
+use kt_health::lag::{Commit, Group, PartitionLag, Report, Rules, Verdict};
 use serde_json::{Map, Value, json};
 
 use crate::metrics;

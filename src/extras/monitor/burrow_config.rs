@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use fancy_regex::Regex;
 use kt_client::props::Properties;
+use kt_common::Names;
 use kt_formats::text;
-use kt_ops::Names;
-use kt_ops::lag::{self, Rules};
+use kt_health::lag::{self, Rules};
 use toml_edit::{Document, Item};
 
 use crate::DEFAULT_INTERVAL;

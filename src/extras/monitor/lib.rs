@@ -4,7 +4,8 @@
 //! cluster.
 #![warn(unused_crate_dependencies)]
 
-use kt_ops::{lag, lag_policy};
+use kt_common::lag_policy;
+use kt_health::lag;
 #[cfg(test)]
 use kt_test_env as _;
 
@@ -20,13 +21,12 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+pub use alerts::Receivers;
 use kt_client::ConnectConfig;
 use kt_formats::boxed;
+pub use kt_http::Protection;
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
-
-pub use alerts::Receivers;
-pub use kt_http::Protection;
 use watched::Watched;
 pub use webhook::Webhook;
 

@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use kt_common::liveness::Quorum;
+use kt_common::survey::{Partition, Topic};
+use kt_health::broker_load::Load;
+use kt_health::findings::{Id, StatusFinding};
+use kt_health::lag::{Group, PartitionLag, Report, Rules, Verdict};
+use kt_health::status;
 use kt_http::exposition::Family;
 use kt_http::exposition::Label::{Number, Text};
-use kt_ops::broker_load::Load;
-use kt_ops::findings::{Id, StatusFinding};
-use kt_ops::lag::{Group, PartitionLag, Report, Rules, Verdict};
-use kt_ops::liveness::Quorum;
-use kt_ops::status;
-use kt_ops::survey::{Partition, Topic};
 
 use crate::api::burrow_status;
 use crate::watched::{Latest, Slow, Watched};
@@ -317,7 +317,7 @@ fn problems(latest: &Latest, family: &mut Family<'_>) {
             .filter(|partition| !status.under_replicated.contains(partition));
         moving.filter_map(|partition| report.partition(partition))
     });
-    let is_behind = |p: &&kt_ops::survey::Partition| p.leader.is_some() && p.in_sync < p.replicas;
+    let is_behind = |p: &&kt_common::survey::Partition| p.leader.is_some() && p.in_sync < p.replicas;
     add(
         "under_replicated_partitions",
         partitions().filter(is_behind).count() - only_moving.filter(is_behind).count(),

@@ -13,7 +13,7 @@ pub mod expect;
 mod pass;
 
 use kt_client::ApiError;
-use kt_ops::records::{Received, SelectionError};
+use kt_records::{Received, SelectionError};
 pub use pass::{Pass, Progress, Source};
 
 #[derive(Debug, thiserror::Error)]
@@ -21,11 +21,11 @@ pub enum Error {
     #[error("{}", .0.full_text())]
     Kafka(#[from] ApiError),
     #[error(transparent)]
-    Storage(#[from] kt_ops::storage::Error),
+    Storage(#[from] kt_records::storage::Error),
     #[error(transparent)]
     Write(#[from] kt_client::producer::Error),
     #[error(transparent)]
-    Harm(#[from] kt_ops::harm::Refused),
+    Harm(#[from] kt_common::harm::Refused),
     /// Records cannot be read, decoded or filtered.
     #[error("{0}")]
     Unread(String),

@@ -4,7 +4,7 @@ use std::ops::ControlFlow;
 
 use kt_client::admin::Admin;
 use kt_client::props::Properties;
-use kt_ops::records::{Chunk, Event, LeaderTimeouts, Partitions, Reader, Record, Span, Times, scan};
+use kt_records::{Chunk, Event, LeaderTimeouts, Partitions, Reader, Record, Span, Times, scan};
 use uuid::Uuid;
 
 use crate::{Error, Result};
@@ -65,7 +65,7 @@ impl Pass {
         self.spans.iter().map(length).sum()
     }
 
-    fn note(&mut self, gap: &kt_ops::records::Gap) {
+    fn note(&mut self, gap: &kt_records::Gap) {
         self.gaps.push(gap.to_string());
         self.incomplete
             .extend(gap.partitions().iter().map(|partition| partition.partition));

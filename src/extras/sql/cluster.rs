@@ -5,8 +5,8 @@ use std::sync::{Arc, OnceLock};
 use kt_client::ConnectConfig;
 use kt_client::admin::Admin;
 use kt_client::props::Properties;
-use kt_ops::records::path::Part;
-use kt_ops::records::{Decoder, LeaderTimeouts, Partitions, Span, Times, scan};
+use kt_records::path::Part;
+use kt_records::{Decoder, LeaderTimeouts, Partitions, Span, Times, scan};
 use kt_schemas::client::Client;
 use tokio::sync::OnceCell;
 
@@ -114,7 +114,7 @@ impl Cluster {
         topic: &str,
         from_ms: Option<i64>,
         is_wanted: impl Fn(i32) -> bool,
-    ) -> Result<(Partitions, Vec<Span>, Vec<kt_ops::records::Gap>)> {
+    ) -> Result<(Partitions, Vec<Span>, Vec<kt_records::Gap>)> {
         if !self.may_read(topic) {
             return Err(Error::Other(format!(
                 "there is no topic {topic} that you are allowed to read"

@@ -6,10 +6,11 @@ use datafusion::arrow::error::ArrowError;
 use datafusion::common::SchemaError;
 use datafusion::error::DataFusionError;
 use datafusion::sql::sqlparser::parser::ParserError;
+use kt_changes::writes;
 use kt_client::{ApiError, producer};
+use kt_common::harm::Refused;
 use kt_formats::wire::ErrorCode;
-use kt_ops::harm::Refused;
-use kt_ops::{storage, writes};
+use kt_records::storage;
 use kt_schemas::client::ClientError;
 
 use crate::topic::layout::{WINDOW_END, WINDOW_START};

@@ -5,9 +5,9 @@ use std::fmt;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, OnceLock};
 
+use kt_common::words::count;
 use kt_formats::TopicPartition;
-use kt_ops::records::{Gap, Partitions, Received};
-use kt_ops::words::count;
+use kt_records::{Gap, Partitions, Received};
 use parking_lot::Mutex;
 
 use crate::error::{Error, Result};
@@ -173,7 +173,7 @@ impl Run {
 
     /// Records that have expired are gone for everybody. After any other gap, the result would be wrong.
     pub fn missing(&self, gap: &Gap) -> Result {
-        use kt_ops::records::Cause::{Deleted, Unavailable};
+        use kt_records::Cause::{Deleted, Unavailable};
         match gap {
             Gap::Offsets { cause: Deleted, .. } => {
                 self.tell(&format!("warning: {gap}"));

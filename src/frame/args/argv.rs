@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 
 use kt_client::config_def;
-use kt_ops::words::shell_word;
+use kt_common::words::shell_word;
 
 /// `kt --script kafka-topics.sh ...` is that script. The links of `kt install-links` start `kt` so, because `sh` cannot
 /// choose the name of a program that it starts. Installed links depend on it.

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use kt_ops::Names;
-use kt_ops::lag_policy::{PerGroup, Policy};
+use kt_common::Names;
+use kt_common::lag_policy::{PerGroup, Policy};
 
 use crate::args::kind::OptionKind;
 use crate::args::names;

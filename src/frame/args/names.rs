@@ -1,7 +1,7 @@
 //! The names of topics, groups and users on a command line.
 
+use kt_common::Names;
 use kt_java::regex::JavaRegex;
-use kt_ops::Names;
 
 use crate::{CliError, CliResult};
 

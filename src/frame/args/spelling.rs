@@ -1,6 +1,6 @@
 //! Finds the name that somebody meant.
 
-pub use kt_ops::spelling::corrected;
+pub use kt_common::spelling::corrected;
 
 /// The option that `typed` is a typo of. It is none if other options have all its words: `--payload-size` is no typo
 /// of `--payload-file`, and another subcommand may have just that option.

@@ -2,12 +2,11 @@
 //! `java.time.Duration.parse`). `kt TOOL` has one grammar for all options, which includes those.
 
 use chrono::{DateTime, FixedOffset, Local, NaiveDate, SecondsFormat, TimeZone, Utc};
+use kt_common::time::{Readings, rough_duration};
+pub use kt_common::time::{parse_duration, parse_time, record_timestamp, short_duration};
+pub use kt_java::duration::java_duration_ms;
 
 use crate::{CliError, CliResult, Dialect, Invocation, Ui};
-
-pub use kt_java::duration::java_duration_ms;
-use kt_ops::time::{Readings, rough_duration};
-pub use kt_ops::time::{parse_duration, parse_time, record_timestamp, short_duration};
 
 /// Reads the time in an option that Kafka's script has too. Returns `None` for a script, because each reads it in its
 /// own way.

@@ -53,7 +53,7 @@ pub(crate) fn annotate(key: &str, value: &str) -> String {
         -1 if key.starts_with("retention.") || key.starts_with("log.retention.") => "unlimited".to_owned(),
         i64::MAX => "unlimited".to_owned(),
         1000.. if is_duration(key) => short_duration(number),
-        1024.. if is_size(key) => kt_ops::words::size(number),
+        1024.. if is_size(key) => kt_common::words::size(number),
         _ => return value.to_owned(),
     };
 

@@ -5,10 +5,10 @@ use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
+use kt_changes::journal::{Attempt, Draft, Journal};
+use kt_changes::plan::{Change, Gate, Resource};
 use kt_client::admin::Admin;
-use kt_ops::journal::{Attempt, Draft, Journal};
-use kt_ops::origin::Origin;
-use kt_ops::plan::{Change, Gate, Resource};
+use kt_common::origin::Origin;
 use parking_lot::Mutex;
 
 use super::test_broker::{OUTER_JOURNAL_VARIABLE, TestBroker, is_url};

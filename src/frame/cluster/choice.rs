@@ -3,6 +3,13 @@
 use std::fmt;
 use std::sync::Arc;
 
+use kt_changes::plan::Gate;
+use kt_client::net::route::Route;
+use kt_client::probe::Servers;
+use kt_client::props::Properties;
+use kt_client::reach::{Observer, OnOtherCluster};
+use kt_client::{ApiError, Bootstrap, ConnectConfig, config_def, java_class, request_log};
+use kt_common::origin::Origin;
 use tokio::sync::Notify;
 
 use super::connect_deadline::AfterGivingUp;
@@ -14,13 +21,6 @@ use crate::cluster::contexts_file::{CONTEXT_VARIABLE, Contexts};
 use crate::cluster::{connect_deadline, kcat, properties_file, protection, route};
 use crate::process::shutdown;
 use crate::{CliError, CliResult, Dialect, Ui};
-use kt_client::net::route::Route;
-use kt_client::probe::Servers;
-use kt_client::props::Properties;
-use kt_client::reach::{Observer, OnOtherCluster};
-use kt_client::{ApiError, Bootstrap, ConnectConfig, config_def, java_class, request_log};
-use kt_ops::origin::Origin;
-use kt_ops::plan::Gate;
 
 /// The server that `kt TOOL` connects to by default.
 pub const DEFAULT_BOOTSTRAP_SERVER: &str = "localhost:9092";

@@ -1,10 +1,11 @@
 //! What Java's clients log about their properties and errors.
 
-use super::Target;
-use crate::{CliError, CliResult, Ui};
 use kt_client::props::Properties;
 use kt_client::{AdminError, ClientConfig, ConnectConfig, topic_name};
 use kt_formats::wire::ErrorCode;
+
+use super::Target;
+use crate::{CliError, CliResult, Ui};
 
 /// Warns about properties that the client does not use, like Kafka's clients (`AbstractConfig.logUnused`).
 pub fn warn_unused(ui: &mut Ui, unused: &[String], class: &str) -> CliResult {
@@ -15,7 +16,7 @@ pub fn warn_unused(ui: &mut Ui, unused: &[String], class: &str) -> CliResult {
             "basic.auth.",
             "bearer.auth.",
             "rest.proxy.",
-            kt_ops::connect::PREFIX,
+            kt_apply::connect::PREFIX,
         ]
         .iter()
         .any(|p| key.starts_with(p))

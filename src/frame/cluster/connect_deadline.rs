@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use kt_client::props::Properties;
 use kt_client::reach::Observer;
-pub use kt_ops::connect_deadline::MAX_LIMIT;
-use kt_ops::connect_deadline::{GaveUp, Watch};
+pub use kt_common::connect_deadline::MAX_LIMIT;
+use kt_common::connect_deadline::{GaveUp, Watch};
 use tokio::sync::{Notify, oneshot};
 
 use crate::args::opts::{self, Parsed};

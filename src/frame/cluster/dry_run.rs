@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
+use kt_changes::plan::{ConnectorPart, Gate, Resource};
 use kt_client::admin::ResourceType;
-use kt_ops::plan::{ConnectorPart, Gate, Resource};
 
 use super::Session;
 use crate::ui::edits;

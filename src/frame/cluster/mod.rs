@@ -27,27 +27,27 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
-use super::ui::count;
-use super::{CliResult, Dialect, Ui};
-use crate::args::kind::OptionKind;
-use crate::args::opts::{self, Parsed};
-use crate::process::shutdown;
-use kt_client::admin::Admin;
-use kt_client::changes::Changes;
-use kt_client::props::Properties;
-use kt_client::{AdminError, Bootstrap, ConnectConfig};
-use kt_formats::boxed;
-use kt_ops::plan::Gate;
-use opened::Pool;
-use test_broker::TestBroker;
-
 pub use choice::Typed;
 pub use choice::{BOOTSTRAP_VARIABLE, CONFIG_VARIABLE, Choice, DEFAULT_BOOTSTRAP_SERVER, Source};
 pub use client_log::{
     log_client_error, log_failed_login, log_invalid_topic, log_producer_error, report_request, warn_unused,
 };
 pub use contexts_file::CONTEXT_VARIABLE;
+use kt_changes::plan::Gate;
+use kt_client::admin::Admin;
+use kt_client::changes::Changes;
+use kt_client::props::Properties;
+use kt_client::{AdminError, Bootstrap, ConnectConfig};
+use kt_formats::boxed;
+use opened::Pool;
 pub use session::Session;
+use test_broker::TestBroker;
+
+use super::ui::count;
+use super::{CliResult, Dialect, Ui};
+use crate::args::kind::OptionKind;
+use crate::args::opts::{self, Parsed};
+use crate::process::shutdown;
 
 /// How long `kt TOOL` waits for a topic that the cluster does not know.
 const UNKNOWN_TOPIC_LIMIT: Duration = Duration::from_secs(1);
@@ -195,7 +195,7 @@ impl ServerArgs {
     }
 
     /// Takes the place of a journal's entry, unless the command line names a cluster.
-    pub fn default_to(&mut self, origin: &kt_ops::origin::Origin) {
+    pub fn default_to(&mut self, origin: &kt_common::origin::Origin) {
         if !self.is_given() {
             self.context.clone_from(&origin.context);
             // Workers and registries are no brokers.

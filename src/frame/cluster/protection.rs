@@ -2,18 +2,19 @@
 
 use std::sync::Arc;
 
-use super::contexts_file::{Context, Contexts};
-use super::servers_of;
-use crate::process::runtime;
-use crate::ui::progress;
-use crate::{CliError, CliResult, Ui};
+use kt_changes::plan::Reviewer;
 use kt_client::admin::Admin;
 use kt_client::config::{Address, ConnectConfig, parse_addresses};
 use kt_client::net::route;
 use kt_client::props::Properties;
 use kt_client::view::{NodeInfo, View};
 use kt_client::{AdminError, config_def};
-use kt_ops::plan::Reviewer;
+
+use super::contexts_file::{Context, Contexts};
+use super::servers_of;
+use crate::process::runtime;
+use crate::ui::progress;
+use crate::{CliError, CliResult, Ui};
 
 /// Refuses a change to the cluster of a protected context. Connects to the cluster only if there are such contexts and
 /// none of them has its address.

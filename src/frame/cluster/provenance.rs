@@ -1,9 +1,9 @@
 //! What `-v` says before a command connects: where its cluster and each client property came from.
 
+use kt_apply::connect::secrets::hide_embedded;
 use kt_client::props::Properties;
 use kt_client::{config_def, request_log};
-use kt_ops::connect::secrets::hide_embedded;
-use kt_ops::words::HIDDEN;
+use kt_common::words::HIDDEN;
 
 use crate::args::argv::client_secret_at;
 

@@ -11,7 +11,7 @@ use kt_client::props::Properties;
 use kt_client::reach::Observer;
 use kt_client::view::View;
 use kt_client::{ApiError, ConnectConfig, config_def};
-use kt_ops::harm::{Consent, Harm, HarmId};
+use kt_common::harm::{Consent, Harm, HarmId};
 
 use super::{protection, servers_of};
 use crate::process::runtime;

@@ -5,10 +5,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use kt_changes::plan::{Gate, Outcome, Reviewer};
 use kt_client::ConnectConfig;
 use kt_client::admin::Admin;
-use kt_ops::origin::Origin;
-use kt_ops::plan::{Gate, Outcome, Reviewer};
+use kt_common::origin::Origin;
 use parking_lot::Mutex;
 
 use super::changes::{Changes, journal_of};

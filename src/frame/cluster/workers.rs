@@ -3,12 +3,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use kt_apply::connect::{self, PREFIX, Step, URL, Workers};
+use kt_apply::stages::Stage;
+use kt_changes::plan::{Gate, Outcome};
 use kt_client::admin::Admin;
 use kt_client::rest;
-use kt_ops::apply::stages::Stage;
-use kt_ops::connect::{self, PREFIX, Step, URL, Workers};
-use kt_ops::origin::Origin;
-use kt_ops::plan::{Gate, Outcome};
+use kt_common::origin::Origin;
 
 use super::contexts_file::{Context, Contexts};
 use super::{Choice, connect_deadline, properties_file};

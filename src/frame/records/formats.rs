@@ -6,8 +6,8 @@ use std::sync::LazyLock;
 use clap::ValueEnum;
 use kt_client::props::Properties;
 use kt_lines::format::{self, Format, Formats, Framing, SchemaFile, Setup, URL_VARIABLE, Unspecified};
-use kt_ops::records::Decoder;
-use kt_ops::records::decode::Primitive;
+use kt_records::Decoder;
+use kt_records::decode::Primitive;
 
 use crate::{CliError, CliResult, Ui, cluster};
 

@@ -7,7 +7,7 @@ use kt_client::props::Properties;
 use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 use kt_lines::format::{Formats, Setup, Unspecified};
-use kt_ops::records::{Filter, LeaderTimeouts, Selection, Times};
+use kt_records::{Filter, LeaderTimeouts, Selection, Times};
 
 use super::formats;
 use crate::args::kind::OptionKind;

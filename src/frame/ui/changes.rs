@@ -2,11 +2,12 @@
 
 use std::time::Duration;
 
+use kt_changes::plan::{Outcome, Plans};
+use kt_client::admin::Admin;
+
 use crate::cluster::Session;
 use crate::ui::edits;
 use crate::{CliError, CliResult, Ui};
-use kt_client::admin::Admin;
-use kt_ops::plan::{Outcome, Plans};
 
 /// How long a table waits for details that it can do without.
 pub const DETAILS_TIMEOUT: Duration = Duration::from_secs(5);

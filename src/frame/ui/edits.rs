@@ -2,13 +2,13 @@
 
 use std::ops::Range;
 
+use kt_changes::plan::all_or_none::is_not_attempted;
+use kt_changes::plan::losses::Loss;
+pub use kt_changes::plan::wording::line;
+use kt_changes::plan::{Edit, Outcome, Resource, State};
+use kt_changes::rows;
 use kt_client::wording::brief;
 use kt_formats::printable;
-use kt_ops::plan::all_or_none::is_not_attempted;
-use kt_ops::plan::losses::Loss;
-pub use kt_ops::plan::wording::line;
-use kt_ops::plan::{Edit, Outcome, Resource, State};
-use kt_ops::rows;
 use serde_json::Value;
 
 use super::table::{self, Receipt, Shape, Sheet};
@@ -168,7 +168,7 @@ pub fn print_losses(ui: &mut Ui, losses: &[Loss]) -> CliResult {
 /// # Errors
 /// Stderr cannot be written.
 pub fn print_destroyed(ui: &mut Ui, outcomes: &[Outcome]) -> CliResult {
-    let destroyed = kt_ops::plan::wording::destroyed(outcomes.iter().map(|outcome| &outcome.edit));
+    let destroyed = kt_changes::plan::wording::destroyed(outcomes.iter().map(|outcome| &outcome.edit));
     if destroyed.is_empty() {
         return Ok(());
     }

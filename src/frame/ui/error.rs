@@ -211,8 +211,8 @@ failures!(
     kt_formats::record::RecordError,
     kt_formats::text::TextError,
     kt_lines::format::Error,
-    kt_ops::writes::Error,
-    kt_ops::harm::Refused
+    kt_changes::writes::Error,
+    kt_common::harm::Refused
 );
 #[cfg(feature = "schemas")]
 failures!(kt_schemas::client::ClientError);

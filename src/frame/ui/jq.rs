@@ -3,8 +3,8 @@
 use std::io::{self, Write};
 use std::sync::Arc;
 
-use kt_ops::jq::records::Failure;
-use kt_ops::jq::{Applied, Nesting, Query};
+use kt_records::jq::records::Failure;
+use kt_records::jq::{Applied, Nesting, Query};
 
 /// Parsed, an array takes about ten times as much memory.
 const MAX_ARRAY_MIB: usize = 64;

@@ -30,18 +30,17 @@ use std::io::{self, IsTerminal, Write};
 use std::sync::Arc;
 
 use indexmap::IndexSet;
+pub use kt_common::words::count;
+use kt_records::jq::Query;
 use parking_lot::Mutex;
 
 use super::{CliError, CliResult};
 use crate::args::opts::Parsed;
 use crate::process::system;
 use crate::ui::jq::Filtered;
+pub use crate::ui::pager::Screen;
 use crate::ui::pager::{Output, Pager};
 use crate::ui::terminal::Escaping;
-use kt_ops::jq::Query;
-
-pub use crate::ui::pager::Screen;
-pub use kt_ops::words::count;
 
 /// How a tool was called, which determines its words, exit codes, help and behaviour.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

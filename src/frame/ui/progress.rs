@@ -57,7 +57,7 @@ pub struct Progress {
     timer: Arc<Mutex<Option<mpsc::Sender<()>>>>,
 }
 
-impl kt_ops::progress::Watcher for Progress {
+impl kt_common::progress::Watcher for Progress {
     fn advance(&self, offsets: u64) {
         Progress::advance(self, offsets);
     }

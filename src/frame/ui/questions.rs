@@ -3,7 +3,7 @@
 use std::io::{self, BufRead, BufReader, IsTerminal, Write};
 use std::sync::Arc;
 
-use kt_ops::harm::{Ask, Consent, HarmId};
+use kt_common::harm::{Ask, Consent, HarmId};
 
 use super::{Ui, progress, terminal};
 use crate::args::opts;

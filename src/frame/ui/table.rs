@@ -4,9 +4,11 @@ use std::io::{self, BufWriter, IntoInnerError, Write};
 use std::sync::OnceLock;
 
 use indexmap::{IndexMap, IndexSet};
+use kt_client::ApiError;
+use kt_client::wording::brief;
+pub use kt_common::spreadsheet::csv_cell;
+use kt_common::time::rough_duration;
 use kt_java::lang::now_ms;
-pub use kt_ops::spreadsheet::csv_cell;
-use kt_ops::time::rough_duration;
 use serde::{Serialize, Serializer};
 use serde_json::{Map, Value};
 
@@ -15,8 +17,6 @@ use super::{Format, Ui};
 use crate::args::time::short_duration;
 use crate::args::units;
 use crate::{CliError, CliResult};
-use kt_client::ApiError;
-use kt_client::wording::brief;
 
 /// What a command prints as JSON, JSON lines or CSV: one object per row. `docs/output.md` lists all shapes.
 #[derive(Debug)]
@@ -155,7 +155,7 @@ impl Column {
             (Kind::Error, Value::Null) => OK.to_owned(),
             (_, Value::Null) => return None,
             (Kind::Duration, v) => v.as_i64().map_or_else(|| cell(v), short_duration),
-            (Kind::Size, v) => v.as_i64().map_or_else(|| cell(v), kt_ops::words::size),
+            (Kind::Size, v) => v.as_i64().map_or_else(|| cell(v), kt_common::words::size),
             (Kind::Time, v) => v.as_i64().map_or_else(|| cell(v), |ms| age(ms, now_ms())),
             (_, Value::Array(items)) if items.iter().any(|item| !item.is_number()) => {
                 items.iter().map(cell).collect::<Vec<_>>().join(", ")
@@ -349,7 +349,7 @@ impl Sheet {
         self.rows.push(row);
     }
 
-    /// A sheet of objects that have exactly the fields of the shape, such as those of [`kt_ops::rows`].
+    /// A sheet of objects that have exactly the fields of the shape, such as those of [`kt_changes::rows`].
     pub fn of(shape: &'static Shape, objects: impl IntoIterator<Item = Value>) -> Self {
         let mut sheet = Self::new(shape);
         for mut object in objects {
@@ -748,8 +748,9 @@ pub fn print_change(ui: &mut Ui, shape: &'static Shape, mut row: Vec<Value>, end
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use serde_json::json;
+
+    use super::*;
 
     #[test]
     fn cells_are_readable_and_harmless() {

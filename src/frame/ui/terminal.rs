@@ -2,8 +2,8 @@
 
 use std::io::{self, IsTerminal, Write};
 
+pub use kt_common::words::shell_word;
 use kt_formats::printable;
-pub use kt_ops::words::shell_word;
 
 /// A stream that can escape control characters, and bytes that are not UTF-8 (`\xff`).
 #[derive(Debug)]

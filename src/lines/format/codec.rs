@@ -2,9 +2,9 @@
 
 use std::collections::HashSet;
 
-use kt_ops::harm::Harm;
-use kt_ops::records::decode::Primitive;
-use kt_ops::records::path::Part;
+use kt_common::harm::Harm;
+use kt_records::decode::Primitive;
+use kt_records::path::Part;
 use kt_schemas::client::{Client, Rule};
 use kt_schemas::framing::{self, SchemaId};
 use kt_schemas::record::{Dialect, Encoder};

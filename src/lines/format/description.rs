@@ -1,7 +1,7 @@
 //! Decides the format of keys and of values: from the options, and else as Confluent's classes do.
 
-use kt_ops::records::decode::Primitive;
-use kt_ops::records::path::Part;
+use kt_records::decode::Primitive;
+use kt_records::path::Part;
 use kt_schemas::SchemaType;
 
 use super::{Error, Format, Result, SchemaFile, Setup, schema_file};

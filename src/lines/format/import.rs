@@ -5,10 +5,10 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use kt_ops::harm::{Harm, HarmId};
-use kt_ops::records::decode::{Primitive, fingerprint, format_name};
-use kt_ops::records::json::DISPLAY_FORMAT;
-use kt_ops::records::path::Part;
+use kt_common::harm::{Harm, HarmId};
+use kt_records::decode::{Primitive, fingerprint, format_name};
+use kt_records::json::DISPLAY_FORMAT;
+use kt_records::path::Part;
 use kt_schemas::client::{Client, ClientError, SchemaText};
 use kt_schemas::framing::SchemaId;
 use kt_schemas::record::Dialect;

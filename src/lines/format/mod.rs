@@ -34,7 +34,7 @@ use std::path::PathBuf;
 
 use kt_client::props::Properties;
 use kt_formats::text::{self, TextError};
-use kt_ops::records::decode::Primitive;
+use kt_records::decode::Primitive;
 
 #[cfg(not(feature = "schemas"))]
 pub use self::without::{Writer, decoder, look_for_subjects};

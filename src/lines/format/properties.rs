@@ -1,7 +1,7 @@
 //! What formatters and line readers share: the registry in their properties, and Confluent's formats as schema types.
 
 use kt_client::props::Properties;
-use kt_ops::records::path::Part;
+use kt_records::path::Part;
 use kt_schemas::SchemaType;
 use kt_schemas::client::Client;
 use kt_schemas::record::Dialect;

@@ -2,9 +2,9 @@
 
 use std::collections::HashSet;
 
-use kt_ops::harm::{Harm, HarmId};
-use kt_ops::records::path::Part;
-use kt_ops::subjects::version_of;
+use kt_common::harm::{Harm, HarmId};
+use kt_records::path::Part;
+use kt_records::subjects::version_of;
 use kt_schemas::client::{Client, ClientError};
 use parking_lot::Mutex;
 

@@ -1,8 +1,8 @@
 //! Turns formats and properties into a decoder of keys and values.
 
-use kt_ops::records::Decoder;
-use kt_ops::records::decode::{self, Given, Missing, SchemaDecoder, Settings, Side, Source};
-use kt_ops::records::path::Part;
+use kt_records::Decoder;
+use kt_records::decode::{self, Given, Missing, SchemaDecoder, Settings, Side, Source};
+use kt_records::path::Part;
 use kt_schemas::client::Client;
 use kt_schemas::console::Formatter;
 

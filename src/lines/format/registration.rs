@@ -1,6 +1,6 @@
 //! Finds the schema that keys or values are written with, and registers one that is given in full.
 
-use kt_ops::records::path::Part;
+use kt_records::path::Part;
 use kt_schemas::SchemaType;
 use kt_schemas::client::{Client, Reference, SchemaText};
 use kt_schemas::framing::SchemaId;

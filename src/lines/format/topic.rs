@@ -1,7 +1,7 @@
 //! What the schemas of a topic mean for the records that are written to it.
 
-use kt_ops::records::path::Part;
-use kt_ops::writes::WriteGate;
+use kt_changes::writes::WriteGate;
+use kt_records::path::Part;
 use kt_schemas::absence::Absence;
 use kt_schemas::kind::Kind;
 use kt_schemas::record::Encoder;

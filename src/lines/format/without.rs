@@ -1,10 +1,10 @@
 //! Stands in for the formats in a `kt` that was built without the feature `schemas`.
 
-use kt_ops::harm::Harm;
-use kt_ops::records::Decoder;
-use kt_ops::records::decode::Primitive;
-use kt_ops::records::path::Part;
-use kt_ops::writes::WriteGate;
+use kt_changes::writes::WriteGate;
+use kt_common::harm::Harm;
+use kt_records::Decoder;
+use kt_records::decode::Primitive;
+use kt_records::path::Part;
 
 use super::{Decoding, Error, Result, Setup, Unspecified};
 use crate::json_record::{JsonRecord, Label};

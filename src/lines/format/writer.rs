@@ -2,9 +2,9 @@
 
 use std::sync::OnceLock;
 
-use kt_ops::harm::{Harm, HarmId};
-use kt_ops::records::decode::{Primitive, plausible_schema_id};
-use kt_ops::records::path::Part;
+use kt_common::harm::{Harm, HarmId};
+use kt_records::decode::{Primitive, plausible_schema_id};
+use kt_records::path::Part;
 use kt_schemas::client::Client;
 use kt_schemas::framing::{KEY_HEADER, VALUE_HEADER};
 use kt_schemas::record::Encoder;

@@ -4,7 +4,7 @@
 //! this finds their ends, and serde_json checks each one.
 
 use kt_formats::text::Block;
-use kt_ops::records::json::put_compact;
+use kt_records::json::put_compact;
 use serde::de::IgnoredAny;
 
 use super::source::{SplitError, Splitter, as_text};

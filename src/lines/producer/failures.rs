@@ -5,7 +5,7 @@ use std::ops::RangeInclusive;
 
 use kt_client::ApiError;
 use kt_client::producer::record::Failure;
-use kt_ops::words::count;
+use kt_common::words::count;
 
 /// How many ranges of lines the summary lists for each cause.
 const MAX_RANGES: usize = 10;

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use futures_util::stream::{self, BoxStream};
+use kt_changes::writes::{Block, Feed, Input, InputError, Skimmed, TopicState};
 use kt_client::producer;
-use kt_ops::writes::{Block, Feed, Input, InputError, Skimmed, TopicState};
 
 use super::{Blocks, Parser, Sender};
 

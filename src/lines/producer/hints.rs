@@ -1,8 +1,8 @@
 //! Notices an input that was probably not meant as the options read it.
 
+use kt_common::harm::{Harm, HarmId};
 use kt_formats::text::Block;
-use kt_ops::harm::{Harm, HarmId};
-use kt_ops::records::decode::Primitive;
+use kt_records::decode::Primitive;
 use serde::de::IgnoredAny;
 
 use super::source::{HeaderDoubt, Splitting};

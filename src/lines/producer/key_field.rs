@@ -3,9 +3,9 @@
 use std::borrow::Cow;
 use std::str::FromStr;
 
-use kt_ops::records::json::put_compact;
-use kt_ops::records::members;
-use kt_ops::records::path::{Part, Path, Step};
+use kt_records::json::put_compact;
+use kt_records::members;
+use kt_records::path::{Part, Path, Step};
 use serde_json::value::RawValue;
 
 #[derive(Clone, Debug)]

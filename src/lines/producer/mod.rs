@@ -27,15 +27,14 @@ use std::io;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use kt_client::producer::record::FailedRecord;
-use kt_formats::text::Problem;
-
 pub use csv::{CellType, Csv, CsvError, EmptyCell, Fields, Layout as CsvLayout};
 pub use engine::{Engine, LibrdkafkaOptions};
 pub use failed_lines::{FailedLines, Origin, Saved, Spool};
 pub use failures::Failures;
 pub use input::{Blocks, Input};
 pub use key_field::{KeyField, NoKeyField};
+use kt_client::producer::record::FailedRecord;
+use kt_formats::text::Problem;
 pub use parser::{Fixed, Parser};
 pub use reader::{Headers, LineReader, Record};
 pub use records::Records;
@@ -62,7 +61,7 @@ pub enum Error {
     NoTransaction { topic: String, partition: i32 },
     /// The gate has stopped the next records.
     #[error(transparent)]
-    Refused(#[from] kt_ops::writes::Error),
+    Refused(#[from] kt_changes::writes::Error),
     /// A record has failed while the sender waited for each one.
     #[error("{}", .0.error.full_text())]
     Record(Box<FailedRecord>),

@@ -1,9 +1,9 @@
 //! Turns lines into records, as the options say.
 
+use kt_changes::writes::Details;
 use kt_formats::text::Block;
-use kt_ops::records::decode::plausible_schema_id;
-use kt_ops::records::path::Part;
-use kt_ops::writes::Details;
+use kt_records::decode::plausible_schema_id;
+use kt_records::path::Part;
 use serde_json::Value;
 
 use super::hints;

@@ -3,7 +3,7 @@
 use std::io::{self, BufRead, BufReader, Read};
 use std::sync::{Mutex, PoisonError};
 
-use kt_ops::writes::Skimmed;
+use kt_changes::writes::Skimmed;
 use memchr::memmem::Finder;
 use serde::Deserialize;
 

@@ -1,6 +1,6 @@
 //! The records of a block of lines, and where in the input they are.
 
-use kt_ops::writes::{Block, Details};
+use kt_changes::writes::{Block, Details};
 
 use super::hints;
 use super::source::Notes;

@@ -5,8 +5,8 @@ use std::io::{self, Read, Seek, SeekFrom};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 
+use kt_changes::writes::Skimmed;
 use kt_client::props::Properties;
-use kt_ops::writes::Skimmed;
 
 use super::preview::skim;
 use super::{Error, Input, Splitting};

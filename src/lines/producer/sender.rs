@@ -5,12 +5,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
+use kt_changes::writes::{TopicState, WriteGate};
 use kt_client::ApiError;
 use kt_client::produce::OutgoingRecord;
 use kt_client::producer::record::{FailedRecord, Failure, Receipt};
 use kt_client::props::Properties;
 use kt_formats::wire::ErrorCode;
-use kt_ops::writes::{TopicState, WriteGate};
 
 use super::engine::Engine;
 use super::failures::Failures;

@@ -4,13 +4,11 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use kt_client::net::route::Route;
-use serde_json::json;
-use toml_edit::Table;
-
 use anyhow::Context as _;
 use kt_client::config_def;
+use kt_client::net::route::Route;
 use kt_client::probe::Finding;
+use kt_common::harm::{Harm, HarmId};
 use kt_frame::args::tool::Purpose;
 use kt_frame::cluster::contexts_file::{self, Contexts};
 use kt_frame::cluster::provenance::without_secrets;
@@ -23,7 +21,8 @@ use kt_frame::server::environment;
 use kt_frame::ui::Format;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::harm::{Harm, HarmId};
+use serde_json::json;
+use toml_edit::Table;
 
 pub(crate) static COMMAND: definition::Command = definition::Command {
     name: "context",

@@ -3,15 +3,15 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
+use kt_apply::Scope;
+use kt_apply::export::{self, Export};
+use kt_common::Names;
 use kt_frame::args::output;
 use kt_frame::args::tool::Purpose;
 use kt_frame::cluster::{Access, Session};
 use kt_frame::definition::{Command, Effect, Verb};
 use kt_frame::process::files::write_atomically;
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::Names;
-use kt_ops::apply::Scope;
-use kt_ops::apply::export::{self, Export};
 
 use super::apply::registry;
 use super::apply::scope::ScopeArgs;

@@ -5,6 +5,8 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use kt_changes::journal::{Entry, Journal, Recorded, RunningMoves};
+use kt_changes::rows;
 use kt_client::net::route::Route;
 use kt_client::probe::Finding;
 use kt_frame::args::tool::Purpose;
@@ -14,8 +16,6 @@ use kt_frame::definition::{Command, Effect, Verb};
 use kt_frame::ui::edits;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::journal::{Entry, Journal, Recorded, RunningMoves};
-use kt_ops::rows;
 
 pub(crate) static COMMAND: Command = Command {
     name: "log",

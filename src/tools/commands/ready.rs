@@ -3,16 +3,15 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use kt_client::net::route::Route;
-use tokio::time::Instant;
-
 use kt_client::acked::AckedProducer;
 use kt_client::admin::{Admin, NewTopic, NodeInfo};
 use kt_client::consume::{Consumer, Event, Position};
 use kt_client::diagnostics::dependencies;
+use kt_client::net::route::Route;
 use kt_client::probe::{Finding, Servers};
 use kt_client::produce::OutgoingRecord;
 use kt_client::{ApiError, ConnectConfig, wording};
+use kt_common::liveness::{self, Quorum};
 use kt_formats::TopicPartition;
 use kt_frame::args::kind::OptionKind;
 use kt_frame::args::time::parse_duration;
@@ -25,7 +24,7 @@ use kt_frame::ui::count;
 use kt_frame::ui::progress::Work;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::liveness::{self, Quorum};
+use tokio::time::Instant;
 
 pub(crate) static COMMAND: Command = Command {
     name: "ready",
@@ -145,7 +144,7 @@ async fn wait_for_brokers(
                 format!(
                     "{}; {}",
                     finding.lines().join("; "),
-                    kt_ops::connect_deadline::way_to_brokers(server, view)
+                    kt_common::connect_deadline::way_to_brokers(server, view)
                 )
             }
             _ => finding.lines().join("; "),

@@ -1,24 +1,24 @@
 //! `kt undo`: takes a change in the journal back.
 
+use kt_apply::connect;
+use kt_apply::stages::{self, Stage};
+use kt_changes::journal::{Entry, Journal, Recorded, Status};
+use kt_changes::plan::undo::Undo;
+use kt_changes::plan::{Edit, Occasion, Outcome, Resource, harms, losses};
+use kt_changes::reassign::course::Course;
+use kt_changes::reassign::harms::check_min_isr;
+use kt_changes::reassign::mover::{self, Pace};
+use kt_changes::reassign::survey;
 use kt_client::admin::Admin;
 use kt_client::rest;
 use kt_client::wording::brief;
+use kt_common::identity::{Identity, Kinship};
 use kt_frame::args::tool::Purpose;
 use kt_frame::cluster::workers::{self, Connect};
 use kt_frame::cluster::{Access, Choice, ServerArgs, Session, Source};
 use kt_frame::definition::{Command, Effect, Verb};
 use kt_frame::ui::{count, edits};
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::apply::stages::{self, Stage};
-use kt_ops::connect;
-use kt_ops::identity::{Identity, Kinship};
-use kt_ops::journal::{Entry, Journal, Recorded, Status};
-use kt_ops::plan::undo::Undo;
-use kt_ops::plan::{Edit, Occasion, Outcome, Resource, harms, losses};
-use kt_ops::reassign::course::Course;
-use kt_ops::reassign::harms::check_min_isr;
-use kt_ops::reassign::mover::{self, Pace};
-use kt_ops::reassign::survey;
 
 use super::log;
 use crate::reassign_partitions::moving;
@@ -467,7 +467,7 @@ pub async fn run(ui: &mut Ui, session: &Session, mut args: Args) -> CliResult {
             _ => Vec::new(),
         };
         for (connect, back) in &connectors {
-            if !kt_ops::plan::has_failed(&done) {
+            if !kt_changes::plan::has_failed(&done) {
                 done.extend(connect.apply(ui, session, admin.as_ref(), &back.steps, stage).await?);
             }
         }

@@ -6,6 +6,11 @@ use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 
 use indexmap::IndexMap;
+use kt_changes::configs::alter::{ChangeConfigs, ConfigPlan, ListChange};
+use kt_changes::configs::changes::{AlterConfigs, Setting};
+use kt_changes::plan::scram::AlterCredentials;
+use kt_changes::plan::{self, Occasion, Plan, Plans};
+use kt_changes::topics::Usage;
 use kt_client::admin::{Admin, ConfigResource, QuotaAlteration, ResourceType, ScramMechanism};
 use kt_client::props::Properties;
 use kt_client::{ApiError, config_def};
@@ -21,11 +26,6 @@ use kt_frame::ui::table::Receipt;
 use kt_frame::{CliError, CliResult, Dialect, Ui};
 use kt_java::hash::hash_map_order;
 use kt_java::lang::parse_double;
-use kt_ops::configs::alter::{ChangeConfigs, ConfigPlan, ListChange};
-use kt_ops::configs::changes::{AlterConfigs, Setting};
-use kt_ops::plan::scram::AlterCredentials;
-use kt_ops::plan::{self, Occasion, Plan, Plans};
-use kt_ops::topics::Usage;
 
 use super::altered::{self, Old};
 use super::changes::{Changes, in_kafkas_order, split_names, split_pairs};

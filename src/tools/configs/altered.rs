@@ -2,6 +2,7 @@
 
 use std::collections::HashMap;
 
+use kt_changes::configs::changes::{Setting, mean_the_same};
 use kt_client::config_def;
 use kt_frame::args::configs::entity::{Entity, EntityType};
 use kt_frame::ui::Format;
@@ -9,7 +10,6 @@ use kt_frame::ui::table::{self, Column, Receipt, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Ui};
 use kt_java::lang::parse_double;
 use kt_java::output::Older;
-use kt_ops::configs::changes::{Setting, mean_the_same};
 use serde_json::{Value, json};
 
 use super::changes::Changes;

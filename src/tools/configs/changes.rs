@@ -1,9 +1,9 @@
 //! The configurations that a command sets and deletes, and Kafka's syntax for lists of them.
 
+pub(crate) use kt_changes::configs::alter::ConfigChanges as Changes;
 use kt_client::props::Properties;
 use kt_frame::{CliError, CliResult};
 use kt_java::hash::hash_map_order;
-pub(crate) use kt_ops::configs::alter::ConfigChanges as Changes;
 
 /// Puts the configurations to set into Kafka's order. Fails if one of their names has illegal characters.
 pub(crate) fn in_kafkas_order(added: &Properties, deleted: Vec<String>) -> CliResult<Changes> {

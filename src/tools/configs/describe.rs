@@ -2,6 +2,8 @@
 //!
 //! Prints configurations with their sources, quotas, and SCRAM credentials without their secrets.
 
+use kt_changes::configs::changes::own_source;
+use kt_changes::topics::Usage;
 use kt_client::ApiError;
 use kt_client::admin::{
     Admin, ConfigEntry, ConfigResource, DescribeClusterOptions, DescribeConfigsOptions, ListGroupsOptions, ResourceType,
@@ -17,8 +19,6 @@ use kt_frame::ui::table::{self, Column, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Ui};
 use kt_java::hash::hash_map_order;
 use kt_java::output::{Older, Output};
-use kt_ops::configs::changes::own_source;
-use kt_ops::topics::Usage;
 use serde_json::Value;
 
 use super::entities::{self, EntityArgs, OTHER_ENTITIES};

@@ -2,6 +2,7 @@
 //!
 //! Prints the values of single configurations.
 
+use kt_changes::topics::Usage;
 use kt_client::admin::{Admin, ConfigEntry};
 use kt_formats::wire::ErrorCode;
 use kt_formats::{boxed, topic_name};
@@ -12,7 +13,6 @@ use kt_frame::cluster::{Access, Session, nearest};
 use kt_frame::definition::{Command, Verb};
 use kt_frame::ui::table::Sheet;
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::topics::Usage;
 
 use super::describe::{self, CONFIGS, DescribeEntities, entry_row};
 use super::entities::{ENTITY, EntityArgs, OTHER_ENTITIES};

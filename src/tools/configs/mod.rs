@@ -20,8 +20,10 @@ mod unset;
 
 use std::time::Duration;
 
+use kt_changes::configs::alter::wait_for_broker;
 use kt_client::ApiError;
 use kt_client::admin::{Admin, ConfigResource, ResourceType};
+pub use kt_frame::args::configs::EntityType;
 use kt_frame::args::configs::entity::Entity;
 use kt_frame::args::tool::Purpose;
 use kt_frame::cluster::connect_deadline;
@@ -29,10 +31,8 @@ use kt_frame::definition::Noun;
 use kt_frame::ui::changes::report_failure;
 use kt_frame::{CliError, CliResult, Ui};
 use kt_java::lang::parse_int;
-use kt_ops::configs::alter::wait_for_broker;
 
 use crate::front::Terminal;
-pub use kt_frame::args::configs::EntityType;
 
 pub(crate) static NOUN: Noun = Noun {
     name: "configs",

@@ -1,10 +1,10 @@
 //! Replaces the regular expressions among the names of topics and groups by their matches.
 
 use indexmap::IndexSet;
+use kt_changes::topics::Usage;
 use kt_client::admin::Admin;
 use kt_frame::args::configs::entity::{Entity, EntityType};
 use kt_frame::{CliResult, Ui};
-use kt_ops::topics::Usage;
 
 use crate::front::{expand_groups, expand_topics};
 

@@ -1,9 +1,9 @@
 //! SCRAM credentials in the form of configurations: `SCRAM-SHA-256=[iterations=8192,password=secret]`.
 
+use kt_changes::plan::scram::AlterCredentials;
 use kt_client::admin::{ScramAlteration, ScramMechanism};
 use kt_frame::{CliError, CliResult, Ui};
 use kt_java::lang::parse_int;
-use kt_ops::plan::scram::AlterCredentials;
 
 use super::changes::Changes;
 

@@ -1,11 +1,11 @@
 //! What a terminal shows of one topic or broker: its overrides, and the main values that it inherits.
 
+use kt_changes::configs::changes::own_source;
 use kt_client::admin::{ConfigEntry, ConfigSource};
 use kt_frame::args::configs::EntityType;
 use kt_frame::ui::count;
 use kt_frame::ui::table::{self, Sheet};
 use kt_frame::{CliResult, Ui};
-use kt_ops::configs::changes::own_source;
 
 use super::describe::{CONFIGS, entry_row};
 use super::resource;

@@ -1,14 +1,14 @@
 //! `kt configs unset`
 
+use kt_changes::plan::Occasion;
 use kt_client::admin::Admin;
 use kt_client::props::Properties;
+use kt_common::command;
 use kt_frame::args::configs::entity::EntityType;
 use kt_frame::args::names;
 use kt_frame::cluster::Session;
 use kt_frame::definition::{Command, Verb};
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::command;
-use kt_ops::plan::Occasion;
 
 use super::alter::{self, AlterEntities};
 use super::changes::{in_kafkas_order, split_names};

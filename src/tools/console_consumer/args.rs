@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use clap::{ArgGroup, ValueEnum};
 use indexmap::IndexSet;
+use kt_changes::topics::{Term, is_pattern};
 use kt_client::props::Properties;
 use kt_frame::args::{escapes, key_values, names, values};
 use kt_frame::cluster::properties_file;
@@ -12,7 +13,6 @@ use kt_frame::records::reading::FilterArgs;
 use kt_frame::ui::Format;
 use kt_frame::{CliError, CliResult, Dialect, Ui};
 use kt_lines::format;
-use kt_ops::topics::{Term, is_pattern};
 
 use super::client::ClientSettings;
 use super::key::Key;

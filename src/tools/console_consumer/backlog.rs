@@ -10,7 +10,7 @@ use kt_client::props::Properties;
 use kt_formats::TopicPartition;
 use kt_formats::boxed;
 use kt_frame::{CliError, CliResult};
-use kt_ops::records::{Cause, Gap, Span};
+use kt_records::{Cause, Gap, Span};
 
 pub(super) struct Backlog {
     offsets: HashMap<TopicPartition, Range<i64>>,

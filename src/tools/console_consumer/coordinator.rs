@@ -3,14 +3,14 @@
 
 use std::io::Write;
 
-use serde_json::{Value, json};
-
-use super::formatter::{Decoded, FormatError, Received};
 use kt_formats::internal_topic::keyed::{decode_key, decode_value};
 use kt_formats::internal_topic::record::{group, share, txn};
 use kt_formats::internal_topic::{KeyedError, RecordType, json as java_json};
-use kt_ops::records::Decoder;
-use kt_ops::records::json::put_display_label;
+use kt_records::Decoder;
+use kt_records::json::put_display_label;
+use serde_json::{Value, json};
+
+use super::formatter::{Decoded, FormatError, Received};
 
 /// A formatter, named after the records it prints.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

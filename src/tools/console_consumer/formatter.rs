@@ -5,9 +5,8 @@ use std::io::{self, Write};
 
 use kt_client::props::Properties;
 use kt_java::output::Older;
-use kt_ops::records::decode::windowed::Configured;
-
-pub use kt_ops::records::{Decoded, Received, Timestamp};
+use kt_records::decode::windowed::Configured;
+pub use kt_records::{Decoded, Received, Timestamp};
 
 pub const DEFAULT_FORMATTER: &str = "org.apache.kafka.tools.consumer.DefaultMessageFormatter";
 

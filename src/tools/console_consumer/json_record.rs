@@ -47,11 +47,12 @@ pub static RECORD: Shape = Shape {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use kt_lines::json_record::{ByteHeaders, parse, parse_line};
-    use kt_ops::records::json::write;
-    use kt_ops::records::{Decoded, Received, Timestamp};
+    use kt_records::json::write;
+    use kt_records::{Decoded, Received, Timestamp};
     use serde_json::{Value, json};
+
+    use super::*;
 
     fn to_json(r: &Received<'_>) -> Value {
         let mut line = Vec::new();
@@ -130,7 +131,7 @@ mod tests {
             };
             let borrowed = headers.iter().map(|(name, value)| (&name[..], value.as_deref()));
             let (mut line, timestamp) = (Vec::new(), received.timestamp.ms());
-            kt_ops::records::Record::with_headers(received, borrowed, |r| write(&r, &r.received, &mut line));
+            kt_records::Record::with_headers(received, borrowed, |r| write(&r, &r.received, &mut line));
             let line = String::from_utf8(line).unwrap();
             let back = parse_line(&line, (false, false)).unwrap().unwrap();
             assert_eq!(back.record.timestamp, timestamp, "{line}");

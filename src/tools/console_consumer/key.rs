@@ -2,9 +2,9 @@
 
 use kt_frame::{CliError, CliResult};
 use kt_lines::format::Format;
-use kt_ops::records::Decoder;
-use kt_ops::records::decode::Primitive;
-use kt_ops::records::key::{DecodedKey, RawKey};
+use kt_records::Decoder;
+use kt_records::decode::Primitive;
+use kt_records::key::{DecodedKey, RawKey};
 
 use super::printer::{Formatter, Printing};
 

@@ -6,7 +6,8 @@ use kt_client::props::Properties;
 use kt_frame::ui::Format;
 use kt_frame::ui::table::csv_cell;
 use kt_frame::{CliResult, Ui};
-use kt_ops::records::{Record, Selection};
+use kt_records::decode::windowed::{Configured, Unusable};
+use kt_records::{Record, Selection};
 use parking_lot::Mutex;
 
 use super::coordinator::Coordinator;
@@ -15,7 +16,6 @@ use super::printer::{Formatter, Printing};
 use super::safe_text;
 use super::template::Template;
 use super::terminal::{Screen, TerminalFormatter};
-use kt_ops::records::decode::windowed::{Configured, Unusable};
 
 pub(super) enum Layout {
     Default(DefaultFormatter),

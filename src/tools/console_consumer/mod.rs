@@ -34,7 +34,7 @@ use kt_client::consumer::Policy;
 use kt_frame::records::reading;
 use kt_frame::ui::count;
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::records::Range;
+use kt_records::Range;
 
 use self::client::Client;
 use self::key::Key;
@@ -95,7 +95,7 @@ pub(crate) enum Extent {
     /// The newest records within these times, of all partitions together, without a group.
     Last {
         count: usize,
-        times: kt_ops::records::Times,
+        times: kt_records::Times,
         follows: bool,
     },
 }

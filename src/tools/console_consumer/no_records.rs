@@ -10,8 +10,7 @@ use kt_formats::boxed;
 use kt_frame::Ui;
 use kt_frame::args::time::describe_time;
 use kt_frame::ui::terminal::shell_word;
-use kt_ops::records::Range;
-use kt_ops::storage;
+use kt_records::{Range, storage};
 
 use super::client::Client;
 use super::{Extent, Reading, Start};

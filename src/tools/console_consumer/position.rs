@@ -10,7 +10,7 @@ use kt_frame::args::names;
 use kt_frame::args::values::{self, InvalidValue, Last};
 use kt_frame::records::reading::times;
 use kt_frame::{CliError, CliResult};
-use kt_ops::records::{Range, Times};
+use kt_records::{Range, Times};
 
 use super::{Extent, Start};
 

@@ -6,16 +6,17 @@ use std::sync::atomic::Ordering::Relaxed;
 
 use kt_client::java_class;
 use kt_client::props::Properties;
+use kt_common::harm::Harm;
+use kt_common::words::count;
 use kt_frame::args::flags;
 use kt_frame::records::formats;
 use kt_frame::{CliError, CliResult, Ui};
 use kt_lines::format::{self, Formats, Setup, Unspecified};
-use kt_ops::harm::Harm;
-use kt_ops::jq::records::Failure;
-use kt_ops::jq::{Applied, Query};
-use kt_ops::records::decode::{Deserializers, plausible_schema_id};
-use kt_ops::records::{Decoder, FieldNames, Filter, OwnedRecord, Record, Selection, SelectionError, json};
-use kt_ops::words::count;
+use kt_records::decode::windowed::Unusable;
+use kt_records::decode::{Deserializers, plausible_schema_id};
+use kt_records::jq::records::Failure;
+use kt_records::jq::{Applied, Query};
+use kt_records::{Decoder, FieldNames, Filter, OwnedRecord, Record, Selection, SelectionError, json};
 
 use super::coordinator::Coordinator;
 use super::drafts::{self, Draft, Drafts, Text};
@@ -23,7 +24,6 @@ use super::formatter::{FormatError, Received};
 use super::json_text::Json;
 use super::layout::Layout;
 use super::template::Template;
-use kt_ops::records::decode::windowed::Unusable;
 
 /// How records are decoded, filtered and printed. `-o` is in the [`Ui`].
 #[derive(Debug, Default)]

@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use kt_client::consumer::{self, Assignment, Chunk, Consumer, Event};
 use kt_client::{ApiError, librdkafka, wording};
+use kt_common::harm::HarmId;
 use kt_formats::TopicPartition;
 use kt_frame::cluster::connect_deadline;
 use kt_frame::process::shutdown::{self, ShutdownSignal};
@@ -18,13 +19,11 @@ use kt_frame::process::system;
 use kt_frame::ui::count;
 use kt_frame::ui::progress::Work;
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::harm::HarmId;
-use kt_ops::records::committed;
-use kt_ops::records::key::RawKey;
-use kt_ops::records::last::{self, Wanted};
-use kt_ops::records::open_transactions::{HeldBack, Hidden, Released};
-use kt_ops::records::{
-    Cause, Delivery, Filter, Gap, OwnedRecord, Partitions, Range, Record, Sink, Span, Taken, Times, Topics,
+use kt_records::key::RawKey;
+use kt_records::last::{self, Wanted};
+use kt_records::open_transactions::{HeldBack, Hidden, Released};
+use kt_records::{
+    Cause, Delivery, Filter, Gap, OwnedRecord, Partitions, Range, Record, Sink, Span, Taken, Times, Topics, committed,
 };
 use tokio::time::Instant;
 

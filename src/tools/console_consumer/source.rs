@@ -11,7 +11,7 @@ use kt_formats::TopicPartition;
 use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 use kt_java::regex::JavaRegex;
-use kt_ops::records::{LeaderTimeouts, Partitions, Pattern, Topics};
+use kt_records::{LeaderTimeouts, Partitions, Pattern, Topics};
 
 use super::client::Client;
 use super::{Reading, Start, Subscription};

@@ -4,7 +4,7 @@ use std::io::Write;
 
 use chrono::{DateTime, SecondsFormat};
 use kt_frame::args::escapes::escaped;
-use kt_ops::records::{Received, Record};
+use kt_records::{Received, Record};
 
 use super::safe_text;
 

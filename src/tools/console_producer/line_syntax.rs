@@ -4,6 +4,8 @@ use std::path::PathBuf;
 
 use clap::ValueEnum;
 use kt_client::props::Properties;
+use kt_common::harm::{Harm, HarmId};
+use kt_common::{spelling, time};
 use kt_frame::args::values::{self, InvalidValue};
 use kt_frame::args::{escapes, key_values};
 use kt_frame::cluster::{Target, properties_file};
@@ -11,8 +13,6 @@ use kt_frame::records::formats::{FormatArgs, HEADING};
 use kt_frame::{CliError, CliResult, Dialect, Ui};
 use kt_lines::format::Format;
 use kt_lines::producer::{Fixed, KeyField, Splitting};
-use kt_ops::harm::{Harm, HarmId};
-use kt_ops::{spelling, time};
 
 use super::csv_args::CsvArgs;
 use super::{Feed, Syntax};

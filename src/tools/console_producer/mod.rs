@@ -23,7 +23,9 @@ use std::io::IsTerminal;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use kt_changes::writes::{self, WriteGate};
 use kt_client::props::Properties;
+use kt_common::harm::Harm;
 use kt_frame::args::flags;
 use kt_frame::cluster::{self, Access, Choice, Target};
 use kt_frame::process::shutdown::ShutdownSignal;
@@ -31,8 +33,6 @@ use kt_frame::records::{formats, reading};
 use kt_frame::{CliError, CliResult, Ui};
 use kt_lines::format::{self, Format, Formats, Setup, Writer};
 use kt_lines::producer::{Csv, Fixed, Interrupt, LineReader, Parser, Sender, Settings, Splitting};
-use kt_ops::harm::Harm;
-use kt_ops::writes::{self, WriteGate};
 use tokio::sync::Notify;
 
 use self::receipts::Receipts;

@@ -1,10 +1,10 @@
 //! `--tombstone`: finds the partitions of a key before the producer starts, and says what the tombstones achieve.
 
+use kt_changes::writes::{Erasure, Miss, WriteGate};
 use kt_frame::ui::progress::Work;
 use kt_frame::{CliError, CliResult, Ui};
 use kt_lines::format::Writer;
 use kt_lines::producer::{Fixed, Record};
-use kt_ops::writes::{Erasure, Miss, WriteGate};
 
 pub(super) async fn plan(
     ui: &Ui,

@@ -1,15 +1,15 @@
 //! Serves the requests that do not say which kind their groups have.
 
+use kt_changes::groups::kinds::{self, Batch};
 use kt_client::admin::Admin;
 use kt_formats::boxed;
 use kt_frame::cluster::Session;
 use kt_frame::ui::Format;
+use kt_frame::ui::changes::report_failure;
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::groups::kinds::{self, Batch};
 
 use super::{DEFAULT_TIMEOUT, DescribeGroups, Groups, Service};
 use crate::front::failure;
-use kt_frame::ui::changes::report_failure;
 
 /// Describes the groups kind by kind. A group that cannot be described does not hide those of other batches.
 #[boxed(?Send)]

@@ -3,6 +3,10 @@
 use std::time::Duration;
 
 use clap::{ArgGroup, Args};
+use kt_changes::groups::partitions::topic_with_partitions;
+use kt_changes::groups::reset::{OffsetsByGroup, ResetOffsets, Scenario};
+use kt_changes::groups::{DeleteGroups, DeleteOffsets, Narrowing};
+use kt_changes::topics::Usage;
 use kt_client::admin::{Admin, GroupState, GroupType};
 use kt_frame::args::kind::OptionKind;
 use kt_frame::args::names;
@@ -12,10 +16,6 @@ use kt_frame::ui::Format;
 use kt_frame::ui::table::{Shape, Sheet};
 use kt_frame::{CliError, CliResult, Ui};
 use kt_java::regex::JavaRegex;
-use kt_ops::groups::partitions::topic_with_partitions;
-use kt_ops::groups::reset::{OffsetsByGroup, ResetOffsets, Scenario};
-use kt_ops::groups::{DeleteGroups, DeleteOffsets, Narrowing};
-use kt_ops::topics::Usage;
 
 use super::{CHOOSE_A_SCENARIO, DescribeGroups, Groups, Kind, ResetRequest, RowFilter, Topics, View};
 use crate::front::{attend, expand_topics};

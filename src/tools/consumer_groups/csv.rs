@@ -4,12 +4,12 @@
 use std::collections::HashMap;
 
 use indexmap::IndexMap;
+use kt_changes::groups::reset::OffsetsByGroup;
 use kt_formats::TopicPartition;
+use kt_frame::args::plan_file;
 use kt_frame::{CliError, CliResult};
-use kt_ops::groups::reset::OffsetsByGroup;
 
 use super::{Groups, plan, runtime_exception};
-use kt_frame::args::plan_file;
 
 /// The new offset of one partition of a group.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,5 +1,8 @@
 //! `--delete`: runs the deletion of groups, and prints what became of each.
 
+use kt_changes::groups::changes::DeleteGroup;
+use kt_changes::groups::{DeleteGroups, DeletedGroup};
+use kt_changes::plan::all_or_none::is_not_attempted;
 use kt_client::ApiError;
 use kt_client::admin::Items;
 use kt_formats::boxed;
@@ -9,9 +12,6 @@ use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Ui};
 use kt_java::hash::hash_map_order;
 use kt_java::output::Older;
-use kt_ops::groups::changes::DeleteGroup;
-use kt_ops::groups::{DeleteGroups, DeletedGroup};
-use kt_ops::plan::all_or_none::is_not_attempted;
 use serde_json::json;
 
 use super::{Kind, Service, print_error, streams};

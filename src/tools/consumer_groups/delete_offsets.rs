@@ -2,6 +2,8 @@
 
 use std::io::{self, Write};
 
+use kt_changes::groups::{DeleteOffsets, DeletedOffsets, NamedPartitions, OffsetDeletion};
+use kt_changes::plan::Occasion;
 use kt_client::AdminError;
 use kt_formats::TopicPartition;
 use kt_formats::boxed;
@@ -10,8 +12,6 @@ use kt_frame::ui::Format;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Ui};
 use kt_java::output::Older;
-use kt_ops::groups::{DeleteOffsets, DeletedOffsets, NamedPartitions, OffsetDeletion};
-use kt_ops::plan::Occasion;
 use serde_json::json;
 
 use super::{Groups, Service, Topics, or_dash, print_error, share, widest};

@@ -3,6 +3,7 @@
 use std::ops::ControlFlow;
 use std::time::Duration;
 
+use kt_common::words::shell_word;
 use kt_formats::boxed;
 use kt_formats::check::Truth;
 use kt_formats::wire::ErrorCode;
@@ -13,10 +14,9 @@ use kt_frame::cluster::{Access, Choice, Session};
 use kt_frame::records::reading::{self, Clients};
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::explain::{self, Cause, Explanation};
-use kt_ops::findings::{Ignored, StatusFinding};
-use kt_ops::records::{self, Event, LeaderTimeouts, Partitions, Reader, Selection, Span};
-use kt_ops::words::shell_word;
+use kt_health::explain::{self, Cause, Explanation};
+use kt_health::findings::{Ignored, StatusFinding};
+use kt_records::{Event, LeaderTimeouts, Partitions, Reader, Selection, Span};
 use serde_json::{Value, json};
 
 #[derive(Debug)]
@@ -206,17 +206,17 @@ async fn read_record(
         chunk.visit(&mut |raw| {
             decoding = selection
                 .apply(&raw.received, &mut |decoded| {
-                    records::json::write(raw, decoded, &mut json)
+                    kt_records::json::write(raw, decoded, &mut json)
                 })
                 .map(drop);
             if json.is_empty() {
-                records::json::write(raw, &raw.received, &mut json);
+                kt_records::json::write(raw, &raw.received, &mut json);
             }
             ControlFlow::Break(())
         })?;
     }
 
-    if let Err(records::SelectionError::Undecodable(why)) = decoding {
+    if let Err(kt_records::SelectionError::Undecodable(why)) = decoding {
         ui.warn(&why)?;
     }
     serde_json::from_slice(&json).map_err(|e| CliError::failed(e.to_string()))

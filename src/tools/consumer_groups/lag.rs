@@ -4,7 +4,7 @@ use std::collections::HashMap;
 
 use kt_client::admin::Admin;
 use kt_formats::TopicPartition;
-use kt_ops::lag::record_ages;
+use kt_health::lag::record_ages;
 
 /// A committed offset, and how many records follow it.
 #[derive(Clone, Debug)]

@@ -3,16 +3,15 @@
 //! A static member does not leave when it stops (KIP-345). It keeps its partitions, and blocks resets, until its session
 //! times out.
 
+use kt_changes::plan::Plans;
+use kt_changes::plan::actions::RemoveMember;
 use kt_client::admin::{Admin, MemberDescription};
 use kt_client::wording::brief;
+use kt_common::words::shell_word;
 use kt_formats::boxed;
 use kt_frame::cluster::Session;
-use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::plan::Plans;
-use kt_ops::plan::actions::RemoveMember;
-use kt_ops::words::shell_word;
-
 use kt_frame::ui::changes;
+use kt_frame::{CliError, CliResult, Ui};
 
 pub(crate) struct RemoveMembers {
     pub group: String,

@@ -1,6 +1,6 @@
 //! Lists, describes and deletes groups, and resets and deletes their offsets.
 //!
-//! A [`Service`] lists and describes one [`Kind`] of groups. The changes are operations of `kt_ops`, and this folder
+//! A [`Service`] lists and describes one [`Kind`] of groups. The changes are operations of `kt_changes`, and this folder
 //! prints them. Kafka has a tool for each kind, with its own text, and each has a folder here.
 
 pub(crate) mod any_kind;
@@ -30,12 +30,12 @@ pub(crate) mod verbs;
 
 use std::collections::HashMap;
 
+pub(crate) use kt_changes::groups::Kind;
+pub(crate) use kt_changes::groups::{Groups, Topics};
 use kt_client::admin::{Admin, GroupOffsets};
 use kt_client::{AdminError, ApiError};
 use kt_frame::{CliError, CliResult, Ui};
 use kt_java::output::Output;
-pub(crate) use kt_ops::groups::Kind;
-pub(crate) use kt_ops::groups::{Groups, Topics};
 
 pub(crate) use self::request::{DescribeGroups, ListGroups, ResetRequest, RowFilter, View};
 pub(crate) use self::service::{DEFAULT_TIMEOUT, Service};

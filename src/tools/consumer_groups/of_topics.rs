@@ -1,11 +1,11 @@
 //! Finds the groups that read some topics.
 
+use kt_changes::groups::{Groups, Readers};
+use kt_changes::operations::Error;
+use kt_changes::topics::Usage;
 use kt_client::admin::{Admin, GroupListing};
 use kt_frame::ui::edits;
 use kt_frame::{CliResult, Ui};
-use kt_ops::groups::{Groups, Readers};
-use kt_ops::operations::Error;
-use kt_ops::topics::Usage;
 
 use super::ListGroups;
 use crate::front::{expand_topics, failure};

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
+use kt_changes::groups::reset::ResetOffsets;
 use kt_client::ApiError;
 use kt_client::admin::{GroupState, GroupType};
-use kt_ops::groups::reset::ResetOffsets;
 
 use super::Groups;
 

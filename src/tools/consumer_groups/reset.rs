@@ -3,6 +3,9 @@
 use std::collections::HashMap;
 use std::io::{self, Write};
 
+use kt_changes::groups::changes::SetOffsets;
+use kt_changes::groups::reset::{GroupReset, Refusal, Reset, ResetPlan, Scenario, Status};
+use kt_changes::operations::Error;
 use kt_formats::wire::ErrorCode;
 use kt_formats::{TopicPartition, boxed};
 use kt_frame::cluster::nearest;
@@ -10,9 +13,6 @@ use kt_frame::ui::Format;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Ui};
 use kt_java::hash::hash_map_order;
-use kt_ops::groups::changes::SetOffsets;
-use kt_ops::groups::reset::{GroupReset, Refusal, Reset, ResetPlan, Scenario, Status};
-use kt_ops::operations::Error;
 use serde_json::json;
 
 use super::undo::UndoFile;

@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
+use kt_changes::groups::partitions::expand;
+use kt_changes::groups::{list_in_kafkas_order, wait_until_inactive};
 use kt_client::admin::Admin;
 use kt_formats::boxed;
 use kt_frame::cluster::Session;
 use kt_frame::{CliResult, Ui};
-use kt_ops::groups::partitions::expand;
-use kt_ops::groups::{list_in_kafkas_order, wait_until_inactive};
 
 use super::skipped::Skipped;
 use super::{DescribeGroups, Groups, Kind, ListGroups, consumer, list, of_topics, share, streams};

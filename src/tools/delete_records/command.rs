@@ -4,21 +4,21 @@ use std::collections::BTreeSet;
 use std::num::ParseIntError;
 
 use clap::ArgGroup;
+use kt_changes::groups::partitions::topic_with_partitions;
+use kt_changes::topics::Usage;
+use kt_frame::args::json_layouts::{self, Partitions};
 use kt_frame::args::kind::OptionKind;
+use kt_frame::args::plan_file;
 use kt_frame::args::time::describe_time;
 use kt_frame::args::tool::Purpose;
 use kt_frame::cluster::Session;
 use kt_frame::definition::{Command, Verb};
 use kt_frame::{CliError, CliResult, Dialect, Ui};
-use kt_ops::groups::partitions::topic_with_partitions;
-use kt_ops::topics::Usage;
 
 use super::{Before, DELETED, Deletion, Offsets, offsets_file};
 use crate::consumer_groups::args::parse_topic;
 use crate::delete_records;
 use crate::front::expand_topics;
-use kt_frame::args::json_layouts::{self, Partitions};
-use kt_frame::args::plan_file;
 
 pub(crate) static COMMAND: Command = Command {
     name: "delete-records",

@@ -5,13 +5,13 @@ pub(crate) mod offsets_file;
 mod outcome;
 pub mod script;
 
+pub(crate) use kt_changes::delete_records::{Before, Deletion, Offsets};
+use kt_changes::plan::{Gate, Occasion, losses};
 use kt_client::admin::Admin;
 use kt_formats::boxed;
 use kt_frame::cluster::nearest;
 use kt_frame::ui::{Format, edits};
 use kt_frame::{CliResult, Ui};
-pub(crate) use kt_ops::delete_records::{Before, Deletion, Offsets};
-use kt_ops::plan::{Gate, Occasion, losses};
 
 pub(crate) use self::outcome::DELETED;
 use self::outcome::Outcome;

@@ -2,11 +2,11 @@
 
 use std::collections::HashMap;
 
+use kt_changes::delete_records::changes::DeleteRecords;
 use kt_formats::TopicPartition;
 use kt_frame::CliError;
 use kt_java::hash::hash_map_order;
 use kt_java::jackson;
-use kt_ops::delete_records::changes::DeleteRecords;
 use serde_json::Value;
 
 /// What is wrong with the file, in Kafka's words.

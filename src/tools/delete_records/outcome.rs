@@ -1,11 +1,11 @@
 //! Prints what was deleted, or would be.
 
+use kt_changes::delete_records::PartitionOutcome;
 use kt_client::ApiError;
 use kt_formats::wire::ErrorCode;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::ui::{Format, count};
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::delete_records::PartitionOutcome;
 use serde_json::json;
 
 pub(crate) static DELETED: Shape = Shape {

@@ -21,7 +21,7 @@ use kt_frame::records::formats::{self, FormatArgs};
 use kt_frame::ui::Format;
 use kt_frame::{CliError, CliResult, Ui};
 use kt_lines::format::{Formats, Setup, Unspecified};
-use kt_ops::records::{self, Filter};
+use kt_records::Filter;
 
 use super::records::RecordStyle;
 use super::{Action, DumpLog, Paths, STRING_DECODER, shapes};
@@ -420,7 +420,7 @@ fn schema_decoder(
     formats: &Formats,
     props: &Properties,
     is_like_consumer: bool,
-) -> CliResult<Option<Box<dyn records::Decoder>>> {
+) -> CliResult<Option<Box<dyn kt_records::Decoder>>> {
     let unspecified = if is_like_consumer && ui.out_is_for_people() {
         Unspecified::Detect
     } else if formats.has_any() {

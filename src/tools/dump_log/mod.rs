@@ -14,15 +14,15 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use kt_common::words::{count, shell_word};
 use kt_dump_log::salvage::Extras;
 use kt_dump_log::{Dump, Json, Options, OutFile, Shown, Terminal};
 use kt_frame::process::system;
 use kt_frame::ui::Format;
 use kt_frame::ui::progress::Work;
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::jq::Query;
-use kt_ops::records::Filter;
-use kt_ops::words::{count, shell_word};
+use kt_records::Filter;
+use kt_records::jq::Query;
 
 use self::records::{RecordPrinter, RecordStyle};
 

@@ -7,7 +7,7 @@ use kt_client::props::Properties;
 use kt_dump_log::{Error, Options, Remark, Shown};
 use kt_frame::ui::count;
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::records::Record;
+use kt_records::Record;
 
 use crate::console_consumer::printer::{PrintError, Printer, Printing};
 

@@ -2,13 +2,13 @@
 
 use std::path::{Path, PathBuf};
 
+use kt_common::harm::{Harm, HarmId};
+use kt_common::words::count;
 use kt_dump_log::salvage::{Copy, CopyError, Extras, Loss, NewMarker, Salvage};
 use kt_dump_log::verify::{OtherReplicas, Surroundings};
 use kt_dump_log::{Dump, Options};
 use kt_frame::ui::table::Sheet;
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::harm::{Harm, HarmId};
-use kt_ops::words::count;
 use serde_json::json;
 
 use super::records::RecordPrinter;

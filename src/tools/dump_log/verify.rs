@@ -4,6 +4,7 @@ use std::collections::{HashMap, HashSet};
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
+use kt_common::words::{count, size};
 use kt_dump_log::verify::{self, File, Finding, NodeSummary, OffsetRange, Outcome, Report, Settings, Shutdown};
 use kt_formats::log::log_dir::META_PROPERTIES_FILE;
 use kt_frame::server::read_properties;
@@ -11,7 +12,6 @@ use kt_frame::ui::Format;
 use kt_frame::ui::layout::wrap;
 use kt_frame::ui::table::Sheet;
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::words::{count, size};
 use serde_json::{Value, json};
 
 use super::{DumpTerminal, dump_failed, shapes};

@@ -1,10 +1,10 @@
 //! The errors of operations as those of commands: with Kafka's exceptions for a script, and with options for `kt`.
 
+use kt_changes::groups::Kind;
+use kt_changes::operations::Error;
 use kt_client::ApiError;
 use kt_frame::ui::edits;
 use kt_frame::{CliError, Ui};
-use kt_ops::groups::Kind;
-use kt_ops::operations::Error;
 
 use crate::consumer_groups::{future_failed, listing_failed, no_scenario};
 

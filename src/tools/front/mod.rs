@@ -4,17 +4,17 @@
 mod errors;
 mod warnings;
 
+use kt_changes::groups::Groups;
+use kt_changes::operations::{Error, Front, Progress, Warning};
+use kt_changes::plan::{Edit, Gate, Occasion};
+use kt_changes::topics::{Usage, expand_patterns, is_pattern};
 use kt_client::admin::{Admin, ListGroupsOptions};
+use kt_common::harm::Consent;
 use kt_frame::args::time::describe_time;
 use kt_frame::cluster::nearest;
 use kt_frame::ui::Format;
 use kt_frame::ui::progress::{self, Work};
 use kt_frame::{CliResult, Ui};
-use kt_ops::groups::Groups;
-use kt_ops::harm::Consent;
-use kt_ops::operations::{Error, Front, Progress, Warning};
-use kt_ops::plan::{Edit, Gate, Occasion};
-use kt_ops::topics::{Usage, expand_patterns, is_pattern};
 
 pub(crate) use self::errors::failure;
 pub(crate) use self::warnings::print as print_warning;

@@ -1,9 +1,9 @@
 //! Prints the warnings of operations, with the options that help.
 
+use kt_changes::operations::Warning;
 use kt_formats::TopicPartition;
 use kt_frame::ui::Format;
 use kt_frame::{CliResult, Ui};
-use kt_ops::operations::Warning;
 
 use crate::consumer_groups::print_error;
 

@@ -21,7 +21,6 @@ use kt_frame::cluster::{Access, Choice, Session, Target};
 use kt_frame::definition::{Command, Effect, Verb};
 use kt_frame::{CliError, CliResult, Ui};
 use kt_java::regex::JavaRegex;
-use kt_ops::records::Pattern;
 use kt_perf::group_reader::{Closed, Group, Reader, columns};
 use kt_perf::library::Library;
 use kt_perf::limits::Limit;
@@ -29,6 +28,7 @@ use kt_perf::metrics::{self, Metrics};
 use kt_perf::reading::{Job, Outcome, client_id};
 use kt_perf::result::TestResult;
 use kt_perf::setup::Setup;
+use kt_records::Pattern;
 use parking_lot::Mutex;
 
 use super::client::LibraryName;

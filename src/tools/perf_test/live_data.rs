@@ -5,22 +5,22 @@
 
 use std::time::Duration;
 
+use kt_changes::groups::TEST_MARK;
+use kt_changes::groups::applications::{Applications, MEMBER_MARK, commits_in, is_id_of_test, is_named_like_a_test};
+use kt_changes::writes::{Test, WriteGate, Writer};
 use kt_client::ConnectConfig;
 use kt_client::admin::Admin;
 use kt_client::produce::max_block;
 use kt_client::props::Properties;
+use kt_common::command::Command;
+use kt_common::harm::{Consent, Harm, HarmId};
+use kt_common::spelling::slip_of;
 use kt_formats::record::Record;
 use kt_formats::wire::ErrorCode;
 use kt_frame::{CliResult, Ui};
 use kt_java::perf_clients;
-use kt_ops::command::Command;
-use kt_ops::groups::TEST_MARK;
-use kt_ops::groups::applications::{Applications, MEMBER_MARK, commits_in, is_id_of_test, is_named_like_a_test};
-use kt_ops::harm::{Consent, Harm, HarmId};
-use kt_ops::records::ends;
-use kt_ops::spelling::slip_of;
-use kt_ops::writes::{Test, WriteGate, Writer};
 use kt_perf::payloads::{Payload, is_generated};
+use kt_records::ends;
 
 use super::new_topic::MissingTopic;
 
@@ -97,7 +97,7 @@ impl Checks {
     #[cfg(feature = "schemas")]
     fn look_for_subjects(&self, gate: &mut WriteGate, load: &Load<'_>) {
         use kt_frame::records::registry;
-        use kt_ops::records::path::Part;
+        use kt_records::path::Part;
 
         let Some(url) = registry::known_url(&self.props) else {
             return;

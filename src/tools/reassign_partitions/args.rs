@@ -4,18 +4,18 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use kt_client::admin::Admin;
+use kt_common::harm::{Harm, HarmId};
 use kt_formats::text::{self, json};
+use kt_frame::args::json_layouts::{Partitions, Reassignment};
 use kt_frame::args::kind::OptionKind;
+use kt_frame::args::plan_file;
 use kt_frame::args::time::parse_duration;
 use kt_frame::cluster::{Access, ConnectionOptions, Session, Target};
 use kt_frame::{CliError, CliResult, Dialect, Ui};
-use kt_ops::harm::{Harm, HarmId};
 use serde::de::DeserializeOwned;
 
 use super::plan_format::Plan;
 use crate::reassign_partitions as tool;
-use kt_frame::args::json_layouts::{Partitions, Reassignment};
-use kt_frame::args::plan_file;
 
 pub(super) const ADVANCED: &str = "Advanced";
 

@@ -5,6 +5,9 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use kt_changes::reassign::mover::Pace;
+use kt_changes::reassign::replicas::{self, Assignment};
+use kt_changes::reassign::{control, survey};
 use kt_client::ApiError;
 use kt_client::admin::Admin;
 use kt_formats::{TopicPartition, boxed};
@@ -15,9 +18,6 @@ use kt_frame::definition::{Command, Verb};
 use kt_frame::ui::Format;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::reassign::mover::Pace;
-use kt_ops::reassign::replicas::{self, Assignment};
-use kt_ops::reassign::{control, survey};
 use serde_json::{Value, json};
 
 use super::args::{ADVANCED, Controllers, read_plan};

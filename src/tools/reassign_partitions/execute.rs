@@ -5,6 +5,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
+use kt_changes::reassign::cordons::Cordons;
+use kt_changes::reassign::mover::{Options, Pace};
+use kt_changes::reassign::planner::Move;
+use kt_changes::reassign::replicas::{self, Assignment, Placement, Reassign};
+use kt_changes::reassign::{control, harms, survey, throttles};
 use kt_client::ApiError;
 use kt_client::admin::{Admin, DescribeClusterOptions, PartitionReassignment};
 use kt_formats::wire::ErrorCode;
@@ -17,11 +22,6 @@ use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Ui};
 use kt_java::hash::hash_map_order;
 use kt_java::output::Older;
-use kt_ops::reassign::cordons::Cordons;
-use kt_ops::reassign::mover::{Options, Pace};
-use kt_ops::reassign::planner::Move;
-use kt_ops::reassign::replicas::{self, Assignment, Placement, Reassign};
-use kt_ops::reassign::{control, harms, survey, throttles};
 use serde_json::json;
 
 use super::args::{ADVANCED, PlanFile, Waiting, check_wait_limit, connect};
@@ -416,7 +416,7 @@ pub(super) async fn alter(
         replicas,
         may_change_factor: allow_factor_change,
     });
-    let done = kt_ops::plan::Plan::of(changes).apply(admin).await.into_iter();
+    let done = kt_changes::plan::Plan::of(changes).apply(admin).await.into_iter();
     done.filter_map(|(change, result)| Some((change.partition, result.err()?)))
         .collect()
 }

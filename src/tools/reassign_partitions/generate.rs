@@ -4,6 +4,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kt_changes::reassign::cordons::Cordons;
+use kt_changes::reassign::replicas;
 use kt_client::admin::{Admin, DescribeClusterOptions};
 use kt_formats::{TopicPartition, boxed};
 use kt_frame::args::json_layouts::TopicsToMove;
@@ -12,8 +14,6 @@ use kt_frame::definition::{Command, Verb};
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliResult, Ui};
 use kt_java::hash::hash_map_order;
-use kt_ops::reassign::cordons::Cordons;
-use kt_ops::reassign::replicas;
 use serde_json::{Value, json};
 
 use super::args::{connect, parse_broker_ids, read_json};

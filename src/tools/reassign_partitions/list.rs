@@ -70,7 +70,7 @@ pub(crate) async fn run(ui: &mut Ui, admin: &Admin) -> CliResult {
     if ui.format() != Format::Kafka {
         let rows = current
             .iter()
-            .map(|(tp, r)| kt_ops::rows::reassignment(tp, r, copied.get(tp)));
+            .map(|(tp, r)| kt_changes::rows::reassignment(tp, r, copied.get(tp)));
 
         let mut sheet = Sheet::of(&REASSIGNMENTS, rows);
         sheet.say_if_empty("No partition is being reassigned. 'kt reassign-partitions plan' plans moves.");

@@ -3,14 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::time::{Duration, Instant};
 
+use kt_changes::reassign::replicas::MoveToDir;
 use kt_client::admin::{Admin, TopicPartitionReplica};
+use kt_common::liveness::answer_limit;
 use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 use kt_frame::cluster::Session;
 use kt_frame::process::shutdown::ShutdownSignal;
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::liveness::answer_limit;
-use kt_ops::reassign::replicas::MoveToDir;
 
 use super::execute::{live_brokers, plural};
 use super::plan_format::{self, Plan, ReplicaKey, joined};
@@ -124,7 +124,7 @@ pub(super) async fn start(
             .iter()
             .cloned()
             .map(|(replica, log_dir)| MoveToDir { replica, log_dir });
-        for (MoveToDir { replica: r, .. }, done) in kt_ops::plan::Plan::of(moves).apply(admin).await {
+        for (MoveToDir { replica: r, .. }, done) in kt_changes::plan::Plan::of(moves).apply(admin).await {
             match done {
                 Ok(()) => started.push(r),
                 Err(e) if e.code == ErrorCode::REPLICA_NOT_AVAILABLE => {}

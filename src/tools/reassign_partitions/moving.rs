@@ -3,7 +3,12 @@
 use std::collections::HashMap;
 use std::time::{Duration, Instant};
 
+use kt_changes::reassign::mover::{self, Event, Options, Pace, Progress, Stop};
+use kt_changes::reassign::planner::Move;
+use kt_changes::reassign::survey::{self, Copied};
+use kt_changes::reassign::{control, harms};
 use kt_client::admin::{Admin, PartitionReassignment};
+pub use kt_common::words::{parse_rate, size};
 use kt_formats::TopicPartition;
 use kt_formats::boxed;
 use kt_frame::args::time::short_duration;
@@ -13,11 +18,6 @@ use kt_frame::ui::progress::{self, Work};
 use kt_frame::ui::table::{self, Column};
 use kt_frame::ui::{Format, count};
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::reassign::mover::{self, Event, Options, Pace, Progress, Stop};
-use kt_ops::reassign::planner::Move;
-use kt_ops::reassign::survey::{self, Copied};
-use kt_ops::reassign::{control, harms};
-pub use kt_ops::words::{parse_rate, size};
 use parking_lot::Mutex;
 use serde_json::Value;
 pub const BYTES_LEFT: Column = table::number("bytes_left", "what is still to be copied, if the brokers report it");
@@ -100,7 +100,7 @@ pub(crate) async fn reach(
     }
 
     let edits: Vec<_> = moves.iter().map(Move::edit).collect();
-    crate::front::review(ui, admin, &edits, kt_ops::plan::Occasion::Named).await?;
+    crate::front::review(ui, admin, &edits, kt_changes::plan::Occasion::Named).await?;
 
     let journal = changes::journal_of_admin(admin).ok().flatten();
     let (bars, has_bars) = ([0; 2].map(|_| ui.progress(Work::Described(0))), ui.err_is_terminal());

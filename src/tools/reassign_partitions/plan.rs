@@ -4,19 +4,19 @@ use std::collections::BTreeSet;
 use std::num::NonZeroUsize;
 
 use clap::{ArgGroup, ValueEnum};
+use kt_changes::reassign::mover::Pace;
+use kt_changes::reassign::objective::Objective;
+use kt_changes::reassign::planner::Goal;
+use kt_changes::reassign::planner::direct::Replacement;
+use kt_changes::topics::TopicFilter;
 use kt_frame::args::kind::OptionKind;
 use kt_frame::cluster::{Access, ServerArgs, Session};
 use kt_frame::definition::{Command, Effect, Verb};
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::reassign::mover::Pace;
-use kt_ops::reassign::objective::Objective;
-use kt_ops::reassign::planner::Goal;
-use kt_ops::reassign::planner::direct::Replacement;
 
 use super::args::{ADVANCED, Waiting, parse_broker_ids};
 use super::moving::parse_rate;
 use super::plan_moves::{self, Execution, PlanMoves};
-use kt_ops::topics::TopicFilter;
 
 pub(super) static COMMAND: Command = Command {
     name: "reassign-partitions plan",

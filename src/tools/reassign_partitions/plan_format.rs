@@ -6,6 +6,7 @@ use indexmap::IndexSet;
 use kt_client::ApiError;
 use kt_client::admin::TopicPartitionReplica;
 use kt_formats::TopicPartition;
+use kt_frame::args::json_value::{array, field, integer, list, missing, object, string};
 use kt_frame::{CliError, CliResult};
 use kt_java::hash::{duplicates, hash_map_order};
 use kt_java::jackson;
@@ -13,7 +14,6 @@ use kt_java::output::Older;
 use serde_json::{Value, json};
 
 use super::{command_failed, operation_failed};
-use kt_frame::args::json_value::{array, field, integer, list, missing, object, string};
 
 /// A plan: the new replicas of each partition, and their log directories if given.
 #[derive(Debug, Default)]
@@ -199,7 +199,7 @@ fn items<'a>(value: &'a Value, name: &str) -> CliResult<&'a [Value]> {
 
 #[cfg(test)]
 mod tests {
-    use kt_ops::reassign::throttles::{moves, topic_throttles};
+    use kt_changes::reassign::throttles::{moves, topic_throttles};
 
     use super::*;
 

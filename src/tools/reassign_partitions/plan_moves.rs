@@ -5,6 +5,13 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::Context as _;
+use kt_changes::reassign::mover::{self, Options, Pace};
+use kt_changes::reassign::objective::{self, Objective, Outline, Surroundings};
+use kt_changes::reassign::planner::{Move, Refusal, direct};
+use kt_changes::reassign::snapshot::Snapshot;
+use kt_changes::reassign::summary::{self, Holdings};
+use kt_changes::reassign::{harms, survey};
+use kt_changes::topics::TopicFilter;
 use kt_client::admin::Admin;
 use kt_client::wording::list;
 use kt_formats::boxed;
@@ -15,17 +22,10 @@ use kt_frame::ui::layout::{Field, Table};
 use kt_frame::ui::table::{self, Place, Shape, Sheet};
 use kt_frame::ui::{Format, count};
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::reassign::mover::{self, Options, Pace};
-use kt_ops::reassign::objective::{self, Objective, Outline, Surroundings};
-use kt_ops::reassign::planner::{Move, Refusal, direct};
-use kt_ops::reassign::snapshot::Snapshot;
-use kt_ops::reassign::summary::{self, Holdings};
-use kt_ops::reassign::{harms, survey};
 use serde_json::json;
 
 use super::args::check_wait_limit;
 use super::moving::{self, size};
-use kt_ops::topics::TopicFilter;
 
 pub static MOVES: Shape = Shape {
     action: "rows; JSON is Kafka's file instead",
@@ -282,7 +282,7 @@ fn print(ui: &mut Ui, snapshot: &Snapshot, outline: &Outline, pace: &Pace) -> Cl
     let moves = &outline.moves;
 
     if ui.format() == Format::Json {
-        return Ok(writeln!(ui.out(), "{}", kt_ops::rows::plan_file(moves))?);
+        return Ok(writeln!(ui.out(), "{}", kt_changes::rows::plan_file(moves))?);
     }
     if ui.wants_data() {
         let mut sheet = Sheet::new(&MOVES);

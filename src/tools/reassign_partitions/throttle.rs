@@ -3,6 +3,8 @@
 //! Changes the throttle of running moves, and removes those that no move needs any more.
 
 use indexmap::IndexSet;
+use kt_changes::plan::Gate;
+use kt_changes::reassign::{control, throttles};
 use kt_client::admin::{Admin, DescribeClusterOptions};
 use kt_formats::{TopicPartition, boxed};
 use kt_frame::cluster::Session;
@@ -10,8 +12,6 @@ use kt_frame::definition::{Command, Verb};
 use kt_frame::ui::count;
 use kt_frame::{CliError, CliResult, Ui};
 use kt_java::hash::hash_map_order;
-use kt_ops::plan::Gate;
-use kt_ops::reassign::{control, throttles};
 
 use super::args::connect;
 use super::execute::plural;

@@ -4,6 +4,7 @@
 
 use std::collections::{BTreeMap, HashMap};
 
+use kt_changes::reassign::survey::Copied;
 use kt_client::ApiError;
 use kt_client::admin::{Admin, PartitionReassignment, TopicDescription};
 use kt_formats::wire::ErrorCode;
@@ -14,7 +15,6 @@ use kt_frame::ui::Format;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliResult, Ui};
 use kt_java::output::Older;
-use kt_ops::reassign::survey::Copied;
 use serde_json::{Value, json};
 
 use super::args::{PlanFile, connect};

@@ -7,9 +7,8 @@
 use std::future::Future;
 use std::time::Duration;
 
-use serde_json::{Value, json};
-use uuid::Uuid;
-
+use kt_changes::configs::changes::AlterConfigs;
+use kt_changes::plan;
 use kt_client::ApiError;
 use kt_client::admin::{
     Admin, AlterConfigOp, ConfigEntry, ConfigResource, DescribeConfigsOptions, Items, ResourceType,
@@ -22,8 +21,8 @@ use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Opt, Parsed, Tool, Ui};
 use kt_java::hash::hash_map_order;
 use kt_java::lang::parse_int;
-use kt_ops::configs::changes::AlterConfigs;
-use kt_ops::plan;
+use serde_json::{Value, json};
+use uuid::Uuid;
 
 pub static TOOL: Tool = Tool {
     script: "kafka-client-metrics",
@@ -307,9 +306,10 @@ fn random_name() -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use kt_frame::Invocation;
     use kt_frame::args::opts::parse;
+
+    use super::*;
 
     #[test]
     fn lists_are_joined_as_jopt_simple_splits_them() {

@@ -2,6 +2,8 @@
 
 use std::io::Write;
 
+use kt_changes::plan;
+use kt_changes::plan::actions::{Intervention, UnregisterController};
 use kt_client::ApiError;
 use kt_client::admin::{Admin, DescribeClusterOptions};
 use kt_client::router::NodeInfo;
@@ -13,12 +15,8 @@ use kt_frame::cluster::{Session, Target, report_request};
 use kt_frame::ui::Format;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Opt, Tool, Ui};
+use kt_health::restart::unregistration;
 use kt_java::hash::hash_map_order;
-use kt_ops::plan::{
-    self,
-    actions::{Intervention, UnregisterController},
-};
-use kt_ops::restart::unregistration;
 use serde_json::json;
 
 use super::broker_api_versions;
@@ -295,7 +293,7 @@ async fn warn_of_replicas(ui: &mut Ui, admin: &Admin, broker: i32) -> CliResult 
         .flatten()
         .map(|topic| topic.name)
         .collect();
-    let assignment = kt_ops::reassign::replicas::assignment(admin, &topics)
+    let assignment = kt_changes::reassign::replicas::assignment(admin, &topics)
         .await
         .unwrap_or_default();
 

@@ -12,7 +12,7 @@ use kt_frame::args::tool::{Line, Purpose, Tool};
 use kt_frame::cluster::Session;
 use kt_frame::process::shutdown::{self, ShutdownSignal};
 use kt_frame::{CliError, CliResult, Opt, Parsed, Ui, runs};
-use kt_ops::records::Record;
+use kt_records::Record;
 use tokio::time::Instant;
 
 use crate::console_consumer::printer::{PrintError, Printer, Printing};

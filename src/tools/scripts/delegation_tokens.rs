@@ -7,8 +7,8 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use chrono::{DateTime, Local, SecondsFormat};
-use serde_json::{Value, json};
-
+use kt_changes::plan;
+use kt_changes::plan::actions::SetTokenExpiry;
 use kt_client::ApiError;
 use kt_client::admin::{Admin, CreateDelegationTokenOptions, DelegationToken, Principal};
 use kt_frame::args::opts::OptError;
@@ -18,7 +18,7 @@ use kt_frame::ui::Format;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Opt, Parsed, Tool, Ui};
 use kt_java::lang;
-use kt_ops::plan::{self, actions::SetTokenExpiry};
+use serde_json::{Value, json};
 
 pub static TOOL: Tool = Tool {
     script: "kafka-delegation-tokens",
@@ -351,9 +351,10 @@ fn iso_time(timestamp: i64) -> Value {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use kt_frame::Invocation;
     use kt_frame::args::opts::parse;
+
+    use super::*;
 
     fn error(invocation: Invocation, line: &str) -> String {
         let words: Vec<String> = line.split(' ').map(str::to_string).collect();

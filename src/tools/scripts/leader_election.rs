@@ -2,13 +2,18 @@
 //!
 //! `-o json|jsonl|csv|table` (only as `kt leader-election`) prints a row of `ELECTIONS` per partition.
 
+use kt_changes::plan;
+use kt_changes::plan::leaders::ElectLeaders;
 use kt_client::ApiError;
 use kt_client::admin::{ElectionType, Items};
 use kt_client::props::Properties;
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
+use kt_frame::args::json_layouts::{Election, Partitions};
+use kt_frame::args::json_value::{array, field, integer, missing, object, string};
 use kt_frame::args::opts;
 use kt_frame::args::opts::OptError;
+use kt_frame::args::plan_file;
 use kt_frame::args::tool::{Line, Purpose};
 use kt_frame::cluster::{ConnectionOptions, Session, Target, log_client_error};
 use kt_frame::ui::Format;
@@ -16,12 +21,7 @@ use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Dialect, Opt, Parsed, Tool, Ui};
 use kt_java::hash::{duplicates, hash_map_order};
 use kt_java::jackson;
-use kt_ops::plan::{self, leaders::ElectLeaders};
 use serde_json::json;
-
-use kt_frame::args::json_layouts::{Election, Partitions};
-use kt_frame::args::json_value::{array, field, integer, missing, object, string};
-use kt_frame::args::plan_file;
 
 pub static TOOL: Tool = Tool {
     script: "kafka-leader-election",

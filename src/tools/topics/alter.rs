@@ -4,6 +4,12 @@
 
 use std::num::ParseIntError;
 
+use kt_changes::configs::alter::ConfigChanges;
+use kt_changes::configs::changes::AlterConfigs;
+use kt_changes::reassign::harms;
+use kt_changes::reassign::mover::{Options, Pace};
+use kt_changes::reassign::planner::Move;
+use kt_changes::topics::{AlterTopics, Growth, Selection};
 use kt_client::admin::{Admin, Items};
 use kt_formats::boxed;
 use kt_frame::args::configs::pairs;
@@ -12,12 +18,6 @@ use kt_frame::cluster::Session;
 use kt_frame::definition::{Command, Verb};
 use kt_frame::ui::{changes, edits};
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::configs::alter::ConfigChanges;
-use kt_ops::configs::changes::AlterConfigs;
-use kt_ops::reassign::harms;
-use kt_ops::reassign::mover::{Options, Pace};
-use kt_ops::reassign::planner::Move;
-use kt_ops::topics::{AlterTopics, Growth, Selection};
 
 use super::assignment::{self, Assignment};
 use super::growth::{self, ALTERED};
@@ -248,7 +248,7 @@ async fn set_replication_factor(
 ) -> CliResult {
     let names = attend(ui, admin, async |front| selection.existing(admin, front).await).await?;
     let factors = names.into_iter().map(|name| (name, factor)).collect();
-    let moves = kt_ops::apply::drift::moves(admin, &factors).await?;
+    let moves = kt_apply::drift::moves(admin, &factors).await?;
 
     harms::check_lowered(&moves, &|topic| selection.names(topic), &ui.consent())?;
     harms::check_min_isr(admin, &moves, ui.consent()).await?;

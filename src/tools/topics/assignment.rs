@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
+pub(crate) use kt_changes::topics::Assignment;
 use kt_java::lang;
-pub(crate) use kt_ops::topics::Assignment;
 
 /// The last two are worded as in Kafka.
 #[derive(Debug, thiserror::Error)]

@@ -3,6 +3,9 @@
 //! Runs the creation of topics, and prints them.
 
 use indexmap::IndexSet;
+use kt_changes::plan::all_or_none::is_not_attempted;
+use kt_changes::topics::CreateTopics;
+use kt_changes::topics::changes::is_being_deleted;
 use kt_client::ApiError;
 use kt_client::admin::{Admin, CreatedTopic, Items, NewTopic, format_topic_id};
 use kt_formats::boxed;
@@ -13,9 +16,6 @@ use kt_frame::ui::Format;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Ui};
 use kt_java::output::Older;
-use kt_ops::plan::all_or_none::is_not_attempted;
-use kt_ops::topics::CreateTopics;
-use kt_ops::topics::changes::is_being_deleted;
 use serde_json::{Value, json};
 
 use super::assignment::{self, Assignment};

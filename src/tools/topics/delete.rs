@@ -2,6 +2,8 @@
 //!
 //! Runs the deletion of topics, and prints what became of each.
 
+use kt_changes::topics::changes::DeleteTopic;
+use kt_changes::topics::{DeleteTopics, Selection};
 use kt_client::admin::{Admin, Items};
 use kt_formats::boxed;
 use kt_frame::cluster::Session;
@@ -9,8 +11,6 @@ use kt_frame::definition::{Command, Verb};
 use kt_frame::ui::Format;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::topics::changes::DeleteTopic;
-use kt_ops::topics::{DeleteTopics, Selection};
 use serde_json::json;
 
 use super::names::TopicNames;

@@ -4,10 +4,14 @@
 
 use std::io::{self, Write};
 
+use kt_changes::rows;
+use kt_changes::topics::description::{Topic, visible_reassignments};
+use kt_changes::topics::{Selection, details};
 use kt_client::admin::{
     Admin, ConfigResource, DescribeClusterOptions, DescribeConfigsOptions, NodeInfo, PartitionReassignment,
     ResourceType, TopicDescription, TopicPartitionInfo, format_topic_id,
 };
+use kt_common::visible::Visible;
 use kt_formats::boxed;
 use kt_frame::cluster::Session;
 use kt_frame::definition::{Command, Verb};
@@ -17,10 +21,6 @@ use kt_frame::{CliError, CliResult, Ui};
 use kt_java::hash::{hash_map_order, hash_map_order_with_capacity};
 use kt_java::lang::parse_int;
 use kt_java::output::Older;
-use kt_ops::rows;
-use kt_ops::topics::description::{Topic, visible_reassignments};
-use kt_ops::topics::{Selection, details};
-use kt_ops::visible::Visible;
 use serde_json::Value;
 use uuid::Uuid;
 

@@ -1,11 +1,11 @@
 //! Prints the topics that got more partitions.
 
+use kt_changes::topics::changes::AddPartitions;
 use kt_client::admin::Items;
 use kt_frame::cluster::Session;
 use kt_frame::ui::Format;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliResult, Ui};
-use kt_ops::topics::changes::AddPartitions;
 use serde_json::json;
 
 use super::{all_ok, error_cell, note_partial_failure};

@@ -2,6 +2,7 @@
 //!
 //! Prints the names of topics. All formats but Kafka's text also have their figures.
 
+use kt_changes::topics::{Selection, Term, Topics, details};
 use kt_client::admin::Admin;
 use kt_formats::boxed;
 use kt_frame::cluster::Session;
@@ -9,7 +10,6 @@ use kt_frame::definition::{Command, Verb};
 use kt_frame::ui::Format;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliResult, Ui};
-use kt_ops::topics::{Selection, Term, Topics, details};
 
 use super::Request;
 use super::names::TopicNames;

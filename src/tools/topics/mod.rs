@@ -13,6 +13,8 @@ mod names;
 pub(crate) mod purge;
 pub mod script;
 
+use kt_changes::plan::all_or_none::is_not_attempted;
+use kt_changes::topics::{CreateTopics, DeleteTopics, PurgeTopics};
 use kt_client::ApiError;
 use kt_client::admin::Admin;
 use kt_client::net::metadata::Prefetch;
@@ -21,8 +23,6 @@ use kt_frame::args::tool::Purpose;
 use kt_frame::cluster::{Access, Session, Target, log_client_error};
 use kt_frame::definition::Noun;
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::plan::all_or_none::is_not_attempted;
-use kt_ops::topics::{CreateTopics, DeleteTopics, PurgeTopics};
 use serde_json::Value;
 
 use self::alter::Alteration;

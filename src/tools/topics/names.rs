@@ -1,9 +1,8 @@
 //! The topics on a command line, as words or with `--topic`.
 
+use kt_changes::topics::{Term, Topics};
 use kt_frame::args::names;
 use kt_frame::{CliError, CliResult};
-
-use kt_ops::topics::{Term, Topics};
 
 #[derive(Debug, clap::Args)]
 #[group(id = "topics")]

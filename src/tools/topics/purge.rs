@@ -1,13 +1,13 @@
 //! `kt topics purge`
 
+use kt_changes::plan::{Gate, Occasion, losses};
+use kt_changes::topics::{PurgeTopics, Selection};
 use kt_client::admin::Admin;
 use kt_formats::boxed;
 use kt_frame::cluster::Session;
 use kt_frame::definition::{Command, Verb};
 use kt_frame::ui::{changes, edits};
 use kt_frame::{CliResult, Ui};
-use kt_ops::plan::{Gate, Occasion, losses};
-use kt_ops::topics::{PurgeTopics, Selection};
 
 use super::Request;
 use super::names::TopicNames;

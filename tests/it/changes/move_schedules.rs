@@ -1,5 +1,5 @@
 //! Seeded schedules of cordons, crashes, new topics and interrupted moves, against real controllers. The simulation in
-//! `kt-ops` plays many more, but only against kt's own idea of a controller.
+//! `kt-changes` plays many more, but only against kt's own idea of a controller.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -58,11 +58,11 @@ const WITHOUT_A_ROW: [(&str, &str); 15] = [
         "it writes only markers, to topics of its own; see cli::perf::workloads",
     ),
     (
-        "ops/records/commit_log.rs",
+        "records/commit_log.rs",
         "it reads __consumer_offsets, which only brokers write",
     ),
-    ("ops/writes/gate.rs", "it hands its producer to a writer"),
-    ("ops/records/reader.rs", "it is a release's wrapper of the consumer"),
+    ("changes/writes/gate.rs", "it hands its producer to a writer"),
+    ("records/reader.rs", "it is a release's wrapper of the consumer"),
     (
         "schemas/registry/topic/claim.rs",
         "there is one _schemas in a cluster; see registry::cluster",

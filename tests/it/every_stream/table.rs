@@ -88,13 +88,13 @@ const JOB: &str = "kt sql -f job.sql";
 pub const ROWS: &[Row] = &[
     Row {
         name: "consume",
-        files: &["tools/console_consumer/read.rs", "ops/records/partitions.rs"],
+        files: &["tools/console_consumer/read.rs", "records/partitions.rs"],
         command: "kt consume $IN --follow",
         ..FOLLOWER
     },
     Row {
         name: "consume-last",
-        files: &["ops/records/last.rs"],
+        files: &["records/last.rs"],
         command: "kt consume $IN --last 5 --follow",
         ..FOLLOWER
     },
@@ -200,7 +200,7 @@ pub const ROWS: &[Row] = &[
     },
     Row {
         name: "form",
-        files: &["ops/writes/single.rs"],
+        files: &["changes/writes/single.rs"],
         command: CONSOLE,
         input: Input::Console,
         is_extra: true,

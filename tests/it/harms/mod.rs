@@ -10,7 +10,7 @@ mod repeated_jobs;
 mod services;
 mod writers;
 
-use kt_ops::harm::HarmId;
+use kt_common::harm::HarmId;
 
 use crate::support::user::User;
 

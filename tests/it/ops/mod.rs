@@ -1,4 +1,4 @@
-//! `kt-ops` as another program calls it: without a terminal, and with several clusters in one process.
+//! The packages below the tools, as another program calls them: without a terminal, and with several clusters in one process.
 
 mod plans;
 mod stale;

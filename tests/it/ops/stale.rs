@@ -3,17 +3,17 @@
 use std::collections::BTreeSet;
 
 use kt::client::admin::*;
+use kt_changes::acls::changes::{AddAcls, RemoveAcls};
+use kt_changes::configs::changes::AlterConfigs;
+use kt_changes::delete_records::changes::DeleteRecords;
+use kt_changes::groups::Kind;
+use kt_changes::groups::changes::{DeleteGroup, DeleteOffsets, DeleteShareOffsets, SetOffsets};
+use kt_changes::plan::Plans;
+use kt_changes::plan::features::SetFeature;
+use kt_changes::plan::scram::AlterCredentials;
+use kt_changes::reassign::replicas::Reassign;
+use kt_changes::topics::changes::{AddPartitions, Definition, DeleteTopic};
 use kt_formats::TopicPartition;
-use kt_ops::acls::changes::{AddAcls, RemoveAcls};
-use kt_ops::configs::changes::AlterConfigs;
-use kt_ops::delete_records::changes::DeleteRecords;
-use kt_ops::groups::Kind;
-use kt_ops::groups::changes::{DeleteGroup, DeleteOffsets, DeleteShareOffsets, SetOffsets};
-use kt_ops::plan::Plans;
-use kt_ops::plan::features::SetFeature;
-use kt_ops::plan::scram::AlterCredentials;
-use kt_ops::reassign::replicas::Reassign;
-use kt_ops::topics::changes::{AddPartitions, Definition, DeleteTopic};
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom;
 use rand::{RngExt, SeedableRng};

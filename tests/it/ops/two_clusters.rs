@@ -6,7 +6,7 @@ use kt::broker::Cluster;
 use kt::client::admin::Admin;
 use kt::client::props::Properties;
 use kt::client::reach::Observer;
-use kt_ops::connect_deadline::{GaveUp, Watch};
+use kt_common::connect_deadline::{GaveUp, Watch};
 
 use super::connect;
 

@@ -1,9 +1,9 @@
 //! An analysis for people.
 
+use kt_common::words::size;
 use kt_frame::args::time::describe_time;
 use kt_frame::ui::count;
 use kt_frame::{CliResult, Ui};
-use kt_ops::words::size;
 use kt_pipeline::analyze::Analysis;
 
 const BAR_WIDTH: u64 = 36;

@@ -14,7 +14,7 @@ use kt_frame::server::backup::Unpacked;
 use kt_frame::server::sandbox::Sandbox;
 use kt_frame::ui::progress::{Progress, Work};
 use kt_frame::{CliError, Ui};
-use kt_ops::records::Selection;
+use kt_records::Selection;
 use tokio::process::Command;
 
 use super::report::Report;

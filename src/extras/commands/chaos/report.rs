@@ -5,12 +5,12 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use kt_chaos::{Finding, Outcome, Scenario, Verdict};
+use kt_common::words::shell_word;
 use kt_formats::check::Truth;
 use kt_frame::args::output;
 use kt_frame::ui::progress;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::words::shell_word;
 use quick_junit::{NonSuccessKind, TestCase, TestCaseStatus, TestSuite};
 use serde_json::{Value, json};
 

@@ -1,13 +1,13 @@
 //! The commands that change connectors. Each plans all its steps before it makes the first, and prints their edits.
 
+use kt_apply::connect::offsets::Offset;
+use kt_apply::connect::{Error, Restart, Spec, Step, TargetState, Workers};
 use kt_frame::cluster::Session;
 use kt_frame::cluster::workers::Connect;
 use kt_frame::process::shutdown;
 use kt_frame::ui::edits;
 use kt_frame::ui::progress::Work;
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::connect::offsets::Offset;
-use kt_ops::connect::{Error, Restart, Spec, Step, TargetState, Workers};
 
 #[derive(Debug, clap::Args)]
 pub struct Chosen {

@@ -2,11 +2,11 @@
 
 use std::path::{Path, PathBuf};
 
+use kt_apply::connect::Spec;
+use kt_apply::connect::offsets::Offset;
+use kt_apply::files::one_connector;
 use kt_formats::text;
 use kt_frame::{CliError, CliResult};
-use kt_ops::apply::files::one_connector;
-use kt_ops::connect::Spec;
-use kt_ops::connect::offsets::Offset;
 
 #[derive(Debug, clap::Args)]
 pub struct ConnectorArgs {

@@ -7,6 +7,7 @@ mod trial;
 
 use std::path::PathBuf;
 
+use kt_apply::connect::TargetState;
 use kt_frame::args::kind::OptionKind;
 use kt_frame::args::opts;
 use kt_frame::args::tool::Purpose;
@@ -17,7 +18,6 @@ use kt_frame::cluster::{Choice, ConnectionOptions};
 use kt_frame::definition::{self, Effect, Subcommand, Verb};
 use kt_frame::process::shutdown;
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::connect::TargetState;
 
 use self::changes::Chosen;
 use self::file::ConnectorArgs;

@@ -1,12 +1,11 @@
 //! What `kt connect` prints about connectors and plugins.
 
+use kt_apply::connect::plugins::Mistake;
+use kt_apply::connect::{self, Workers};
 use kt_formats::printable;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::ui::{Format, count};
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::connect::plugins::Mistake;
-use kt_ops::connect::{self, Workers};
-use kt_ops::rows;
 use serde_json::json;
 
 pub static CONNECTORS: Shape = Shape {
@@ -95,7 +94,7 @@ fn print_or(ui: &mut Ui, sheet: &Sheet, nothing: &str) -> CliResult {
 }
 
 /// Warns of those that do not work for another reason.
-pub fn retain_failed(ui: &mut Ui, connectors: &mut Vec<kt_ops::connect::status::Connector>) -> CliResult {
+pub fn retain_failed(ui: &mut Ui, connectors: &mut Vec<kt_apply::connect::status::Connector>) -> CliResult {
     for other in connectors.extract_if(.., |one| one.status.failure().is_none()) {
         if let Some(problem) = other.problem() {
             ui.print_err(&format!(

@@ -12,6 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use chrono::{DateTime, TimeDelta, Utc};
+use kt_changes::plan::Reviewer;
 use kt_copy::backup::Recipient;
 use kt_copy::meter::Gauge;
 use kt_copy::{Mask, NewerKeys, Options, Start, With};
@@ -24,8 +25,7 @@ use kt_frame::definition::{Command, Effect, Verb};
 use kt_frame::server::backup::KeyArgs;
 use kt_frame::ui::table::{self, Shape};
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::plan::Reviewer;
-use kt_ops::records::{Filter, Selection};
+use kt_records::{Filter, Selection};
 
 use self::registry::Registries;
 use self::side::Side;
@@ -135,7 +135,7 @@ pub struct Args {
     #[arg(long, value_name = "DURATION", add = OptionKind::Duration, value_parser = parse_keep)]
     keep: Option<Duration>,
     /// Rate limit in bytes per second, such as 10MB.
-    #[arg(long, value_name = "RATE", value_parser = kt_ops::words::parse_rate)]
+    #[arg(long, value_name = "RATE", value_parser = kt_common::words::parse_rate)]
     rate: Option<i64>,
     /// Keep running and copy new records as they arrive.
     #[arg(long)]

@@ -1,9 +1,9 @@
 //! Stands in for `registry.rs` in a build without the feature `schemas`.
 
+use kt_common::harm::Consent;
 use kt_copy::{Job, SchemaTranslator, Source, Topic};
 use kt_frame::{CliError, CliResult};
-use kt_ops::harm::Consent;
-use kt_ops::records::Decoder;
+use kt_records::Decoder;
 
 use super::{Args, Side};
 

@@ -3,18 +3,18 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
+use kt_changes::plan::Gate;
 use kt_client::admin::Admin;
 use kt_client::net::route;
 use kt_client::props::Properties;
+use kt_common::harm::Consent;
 use kt_copy::registry::{Numbers, Origin, Route, SchemaCopier, SchemasTopic};
 use kt_copy::{Job, SchemaTranslator, Source, Topic};
 use kt_frame::records::registry::{self, URL};
 use kt_frame::ui::{edits, progress};
 use kt_frame::{CliError, CliResult};
-use kt_ops::harm::Consent;
-use kt_ops::plan::Gate;
-use kt_ops::records::Decoder;
-use kt_ops::records::decode::SchemaDecoder;
+use kt_records::Decoder;
+use kt_records::decode::SchemaDecoder;
 use kt_schemas::client::Client;
 use kt_schemas::record::Dialect;
 

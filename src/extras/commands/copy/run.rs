@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use chrono::{DateTime, Utc};
+use kt_changes::plan::Reviewer;
 use kt_copy::backup::{BackupOptions, Keys};
 use kt_copy::meter::Gauge;
 use kt_copy::{Ending, Handover, Job, Options, SCHEMAS_TOPIC, SchemaTranslator, Shortfall, Source, Summary, Target};
@@ -15,8 +16,7 @@ use kt_frame::ui::edits;
 use kt_frame::ui::progress::{self, Progress, Work};
 use kt_frame::ui::table::Sheet;
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::plan::Reviewer;
-use kt_ops::records::Pattern;
+use kt_records::Pattern;
 use serde_json::json;
 
 use super::{Args, COPIED, Registries, Side};

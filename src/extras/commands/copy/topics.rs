@@ -6,7 +6,7 @@ use kt_copy::{SCHEMAS_TOPIC, Source};
 use kt_frame::ui::progress;
 use kt_frame::{CliError, CliResult};
 use kt_java::regex::JavaRegex;
-use kt_ops::records::Pattern;
+use kt_records::Pattern;
 
 use crate::errors::copy_failed;
 

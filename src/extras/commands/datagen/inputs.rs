@@ -11,8 +11,8 @@ use kt_frame::records::formats;
 use kt_frame::records::reading::{self, Clients, RangeArgs};
 use kt_frame::{CliError, CliResult, Ui};
 use kt_lines::format::{Format, Formats, Framing, Setup, Writer};
-use kt_ops::records::Received;
 use kt_pipeline::Pass;
+use kt_records::Received;
 use kt_schemas::client::{Client, ClientError};
 use kt_schemas::value::{self, Value};
 
@@ -153,7 +153,7 @@ pub async fn keys_of(ui: &Ui, formats: &Formats, clients: &Clients, topic: &str)
 
     let mut keys = BTreeSet::new();
     let mut is_binary = false;
-    let mut note = |record: &kt_ops::records::Record<'_>| {
+    let mut note = |record: &kt_records::Record<'_>| {
         let is_deleted = record.received.value.is_none();
         let decoded = selection.apply(
             &Received {

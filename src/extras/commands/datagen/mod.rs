@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
 
+use kt_changes::writes::{self, Block, Outline, Test, TopicState, WriteGate, Writer};
 use kt_client::producer::{self, Producer};
 use kt_datagen::{Clock, Generator, Model, Options, Pace, Rule};
 use kt_frame::args::tool::Purpose;
@@ -21,7 +22,6 @@ use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::ui::{Format, count};
 use kt_frame::{CliError, CliResult, Ui};
 use kt_lines::format::{self, Formats};
-use kt_ops::writes::{self, Block, Outline, Test, TopicState, WriteGate, Writer};
 use kt_schemas::record::Dialect;
 use kt_schemas::value::Value;
 use serde_json::json;

@@ -1,6 +1,7 @@
 //! What both verbs do first: they choose dead letters, and group them by origin, cause and state.
 
 use clap::ArgGroup;
+use kt_common::harm::HarmId;
 use kt_frame::args::time::describe_time;
 use kt_frame::args::{names, values};
 use kt_frame::cluster::{Access, Session};
@@ -9,9 +10,8 @@ use kt_frame::records::reading::{self, Clients, FilterArgs, RangeArgs, Scope};
 use kt_frame::ui::progress::Work;
 use kt_frame::{CliError, CliResult, Ui};
 use kt_lines::format::Formats;
-use kt_ops::harm::HarmId;
-use kt_ops::records::Selection;
 use kt_pipeline::dead_letters::{self, Custom, DEFAULT_MAX_ATTEMPTS, Group, Survey};
+use kt_records::Selection;
 
 use crate::errors::failed;
 use crate::pass;

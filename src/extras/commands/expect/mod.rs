@@ -16,8 +16,8 @@ use kt_frame::records::reading::{self, Clients};
 use kt_frame::ui::count;
 use kt_frame::{CliError, CliResult, Ui};
 use kt_lines::format::Formats;
-use kt_ops::records::Filter;
 use kt_pipeline::expect::{self, Expectation, Finding, Judge, Timing, Watch, Where};
+use kt_records::Filter;
 
 use self::args::Args;
 use self::report::Report;

@@ -1,6 +1,7 @@
 //! `connect-internal-topics.sh` (Kafka: `ConnectInternalTopics`): creates the topics of a distributed Connect worker, for
 //! workers that may not do so themselves.
 
+use kt_changes::plan;
 use kt_client::ApiError;
 use kt_client::admin::{Admin, NewTopic};
 use kt_client::props::Properties;
@@ -12,8 +13,7 @@ use kt_frame::cluster::{ConnectionOptions, Session, properties_file};
 use kt_frame::ui::Format;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Opt, Tool, Ui, runs};
-use kt_ops::plan;
-use kt_ops::storage::Topic;
+use kt_records::storage::Topic;
 use serde_json::json;
 
 pub static TOOL: Tool = Tool {

@@ -36,7 +36,7 @@ fn console_props(mut props: Properties, worker: Option<&str>, security: &Securit
         )
     }));
     for (key, value) in defaults {
-        props.set(format!("{}{key}", kt_ops::connect::PREFIX), value);
+        props.set(format!("{}{key}", kt_apply::connect::PREFIX), value);
     }
     props
 }

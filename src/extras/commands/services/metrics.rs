@@ -31,7 +31,7 @@ async fn start(launch: Launch<'_>) -> CliResult<Box<dyn RunningService>> {
         name: "local".to_owned(),
         connect,
         interval: INTERVAL,
-        lag: kt_ops::lag::Options::default(),
+        lag: kt_health::lag::Options::default(),
     };
     let monitor = monitor::start(
         launch.host,

@@ -29,7 +29,7 @@ const KEYWORDS: &str = "SELECT FROM WHERE GROUP ORDER BY HAVING LIMIT JOIN LEFT 
 /// In the journal's directory, and off with it.
 fn history_file() -> Option<PathBuf> {
     let journal = changes::journal().ok()??;
-    kt_ops::journal::create_private_dir(journal.dir()).ok()?;
+    kt_changes::journal::create_private_dir(journal.dir()).ok()?;
     Some(journal.dir().join("sql-history"))
 }
 

@@ -9,7 +9,7 @@ mod rotated;
 use futures_util::future::LocalBoxFuture;
 use kt_client::java_class;
 use kt_connect_plugins::{ConfigDef, Error, Props, Record, Result};
-use kt_ops::storage::Topic;
+use kt_records::storage::Topic;
 use serde_json::Value as Json;
 
 pub(crate) use self::followed_file::Fingerprint;

@@ -9,8 +9,7 @@ use kt_client::net::backoff::Backoff;
 use kt_client::producer::Outgoing;
 use kt_client::props::Properties;
 use kt_formats::TopicPartition;
-
-use kt_ops::storage::{self, Topic};
+use kt_records::storage::{self, Topic};
 use serde_json::Value as Json;
 
 use crate::output::Output;

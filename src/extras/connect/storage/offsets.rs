@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use kt_client::ApiError;
 use kt_connect_plugins::Props;
-use kt_ops::storage::Topic;
+use kt_records::storage::Topic;
 use serde_json::{Value as Json, json};
 use tokio::sync::Mutex;
 

@@ -7,7 +7,7 @@ use kt_client::producer::{self, Outgoing};
 use kt_connect_plugins::{Config, Error, Result};
 use kt_formats::{TopicPartition, record};
 use kt_java::lang::now_ms;
-use kt_ops::storage::Topic;
+use kt_records::storage::Topic;
 
 use super::Task;
 use super::pipeline::Fault;

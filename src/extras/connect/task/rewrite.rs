@@ -8,7 +8,7 @@ use kt_connect_plugins::{Data, Header, Kind, Record, Schema, SchemaRef};
 use kt_copy::mirror::{Hooks, Rewritten};
 use kt_formats::TopicPartition;
 use kt_formats::record;
-use kt_ops::storage::Topic;
+use kt_records::storage::Topic;
 use serde_json::Value as Json;
 use tokio::sync::mpsc;
 

@@ -8,7 +8,7 @@ use kt_client::props::Properties;
 use kt_connect_plugins::config::{Importance, Key, Type, Valid, with_prefix};
 use kt_connect_plugins::{ConfigDef, Error, Props, Result};
 use kt_java::regex::JavaRegex;
-use kt_ops::storage::Topic;
+use kt_records::storage::Topic;
 
 use crate::error::client_error;
 use crate::output;

@@ -1,8 +1,8 @@
 //! Adds and removes ACLs.
 
+use kt_changes::acls::rules::group_by_resource;
+use kt_changes::acls::{AddRules, RemoveRules};
 use kt_client::admin::{AclBinding, AclOperation, AclResourceType, PatternType};
-use kt_ops::acls::rules::group_by_resource;
-use kt_ops::acls::{AddRules, RemoveRules};
 use maud::html;
 use serde_json::json;
 

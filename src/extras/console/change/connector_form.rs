@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use kt_ops::connect::secrets::{Secrets, is_secret_key};
-use kt_ops::connect::{Config, Workers};
+use kt_apply::connect::secrets::{Secrets, is_secret_key};
+use kt_apply::connect::{Config, Workers};
 use maud::{Html, html};
 
 use super::{Form, connector_json};

@@ -1,10 +1,10 @@
 //! The JSON that users paste into the connector form.
 
+use kt_apply::connect::Config;
+use kt_apply::connect::secrets::Secrets;
+use kt_apply::files::pasted_connector;
+use kt_common::words::HIDDEN;
 use kt_formats::text::json;
-use kt_ops::apply::files::pasted_connector;
-use kt_ops::connect::Config;
-use kt_ops::connect::secrets::Secrets;
-use kt_ops::words::HIDDEN;
 use serde_json::Value;
 
 use super::connectors::{Entered, Setting};

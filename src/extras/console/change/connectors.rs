@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use kt_ops::command::Command;
-use kt_ops::connect::{Definition, Restart, Step, TargetState, Workers};
-use kt_ops::words::HIDDEN;
+use kt_apply::connect::{Definition, Restart, Step, TargetState, Workers};
+use kt_common::command::Command;
+use kt_common::words::HIDDEN;
 
 use super::{Proposal, Work, connector_form, connector_json, properties};
 use crate::page::Failure;

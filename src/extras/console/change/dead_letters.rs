@@ -1,7 +1,7 @@
 //! Sends dead letters back: those of the plan, and none that have come since.
 
+use kt_changes::plan::{Edit, Gate, Outcome, Resource, State};
 use kt_client::ApiError;
-use kt_ops::plan::{Edit, Gate, Outcome, Resource, State};
 use kt_pipeline::dead_letters::Replay;
 use maud::html;
 

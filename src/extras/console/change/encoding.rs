@@ -1,8 +1,8 @@
 //! Keys and values of the produce form. A topic with a schema gets plain text only if that is asked for.
 
-use kt_ops::command::Command;
-use kt_ops::records::decode::Primitive;
-use kt_ops::records::{LeaderTimeouts, OwnedRecord, Partitions, Received, Selection, last};
+use kt_common::command::Command;
+use kt_records::decode::Primitive;
+use kt_records::{LeaderTimeouts, OwnedRecord, Partitions, Received, Selection, last};
 use maud::{Html, html};
 
 use super::schema_text;

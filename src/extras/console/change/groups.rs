@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use kt_changes::groups::kinds::common_kind;
+use kt_changes::groups::reset::{ResetOffsets, Scenario};
+use kt_changes::groups::{Committed, DeleteGroups, DeleteOffsets, Groups, Kind, Topics, committed};
 use kt_client::topic_name;
-use kt_ops::groups::kinds::common_kind;
-use kt_ops::groups::reset::{ResetOffsets, Scenario};
-use kt_ops::groups::{Committed, DeleteGroups, DeleteOffsets, Groups, Kind, Topics, committed};
 use maud::{Html, html};
 
 use super::{Form, Proposal, operation};

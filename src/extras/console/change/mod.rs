@@ -25,21 +25,21 @@ use std::time::Duration;
 
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Redirect};
+pub use kept::Proposals;
+use kt_changes::operations::Warning;
+use kt_changes::plan::{Edit, Outcome, wording};
 use kt_client::wording::brief;
-use kt_ops::command::Command;
-use kt_ops::harm::HarmId;
-use kt_ops::operations::Warning;
-use kt_ops::plan::{Edit, Outcome, wording};
+use kt_common::command::Command;
+use kt_common::harm::HarmId;
 use maud::{Html, html};
 use serde_json::json;
+use work::Work;
 
 use crate::page::{Answer, Failure, Page, reason};
 use crate::parts::{self, Tone, edits::edits};
 use crate::team::audit::Event;
 use crate::team::rights::Right;
 use crate::visit::Visit;
-pub use kept::Proposals;
-use work::Work;
 
 /// How long the cluster may take for a change.
 pub const TIME_LIMIT: Duration = Duration::from_secs(30);

@@ -4,14 +4,14 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use axum::response::{IntoResponse, Redirect, Response};
+use kt_changes::reassign::course::Course;
+use kt_changes::reassign::mover::{self, Event, Pace, Progress};
+use kt_changes::reassign::objective::{self, Objective, Outline};
+use kt_changes::reassign::planner::{Goal, Move};
+use kt_changes::reassign::{control, harms};
 use kt_client::admin::Admin;
-use kt_ops::command::Command;
-use kt_ops::harm::Refused;
-use kt_ops::reassign::course::Course;
-use kt_ops::reassign::mover::{self, Event, Pace, Progress};
-use kt_ops::reassign::objective::{self, Objective, Outline};
-use kt_ops::reassign::planner::{Goal, Move};
-use kt_ops::reassign::{control, harms};
+use kt_common::command::Command;
+use kt_common::harm::Refused;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
@@ -87,7 +87,7 @@ pub async fn plan(visit: &Visit) -> Result<Planned, Failure> {
     let throttle = visit
         .params
         .get("throttle")
-        .map(kt_ops::words::parse_rate)
+        .map(kt_common::words::parse_rate)
         .transpose()
         .map_err(Failure::invalid)?;
 
@@ -212,7 +212,7 @@ impl Turn {
                 .state
                 .lock()
                 .notes
-                .push(format!("Cancelled {}.", kt_ops::words::count(moves, "running move")));
+                .push(format!("Cancelled {}.", kt_common::words::count(moves, "running move")));
         }
     }
 

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
+use kt_changes::plan::{Edit, Gate, Outcome, Resource, State};
 use kt_client::wording::list;
-use kt_ops::command::Command;
-use kt_ops::plan::{Edit, Gate, Outcome, Resource, State};
-use kt_ops::words::count;
+use kt_common::command::Command;
+use kt_common::words::count;
 use maud::html;
 
 use super::{Proposal, Work};

@@ -1,9 +1,9 @@
 //! Turns the request of an operation into a proposal, and shows its warnings and errors as far as a visitor's roles allow.
 
-use kt_ops::command::Command;
-use kt_ops::harm::{Consent, HarmId};
-use kt_ops::operations::{self, Error, Operation, Preview, Warning};
-use kt_ops::words::capitalized;
+use kt_changes::operations::{self, Error, Operation, Preview, Warning};
+use kt_common::command::Command;
+use kt_common::harm::{Consent, HarmId};
+use kt_common::words::capitalized;
 
 use super::{Proposal, Work};
 use crate::page::Failure;

@@ -1,7 +1,7 @@
 //! Writes a new record, or one that is there already once more.
 
-use kt_ops::command::Command;
-use kt_ops::writes::{NewRecord, Note, SendRecord, WriteGate, Writer};
+use kt_changes::writes::{NewRecord, Note, SendRecord, WriteGate, Writer};
+use kt_common::command::Command;
 use maud::{Html, html};
 use serde_json::json;
 

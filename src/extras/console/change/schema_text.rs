@@ -8,8 +8,8 @@ pub use self::without_schemas::{encode, example};
 #[cfg(feature = "schemas")]
 mod with_schemas {
     use kt_datagen::{Generator, Model, Options};
-    use kt_ops::records::OwnedRecord;
-    use kt_ops::subjects::{self, LatestWriter};
+    use kt_records::OwnedRecord;
+    use kt_records::subjects::{self, LatestWriter};
     use kt_schemas::client::{ClientError, Rule};
     use kt_schemas::record::{self, Dialect, Encoder, Framed};
     use kt_schemas::{Schema, SchemaType, framing};
@@ -117,7 +117,7 @@ mod with_schemas {
 
 #[cfg(not(feature = "schemas"))]
 mod without_schemas {
-    use kt_ops::records::OwnedRecord;
+    use kt_records::OwnedRecord;
 
     use crate::change::encoding::UsedSchema;
     use crate::page::Failure;

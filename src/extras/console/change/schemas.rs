@@ -1,8 +1,8 @@
 //! Registers a schema. Its plan has the registry's verdict on compatibility.
 
-use kt_ops::apply::schemas::registration;
-use kt_ops::command::Command;
-use kt_ops::plan::{Edit, Gate, Outcome};
+use kt_apply::schemas::registration;
+use kt_changes::plan::{Edit, Gate, Outcome};
+use kt_common::command::Command;
 use kt_schemas::client::{Client, ClientError, SchemaText, Setting, Version, incompatibility};
 use maud::html;
 

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use kt_client::admin::{ConfigEntry, ConfigResource, ConfigSource, DescribeConfigsOptions, ResourceType};
-use kt_ops::time::parse_duration;
-use kt_ops::words::parse_rate;
+use kt_common::time::parse_duration;
+use kt_common::words::parse_rate;
 use maud::{Html, html};
 
 use super::properties;
@@ -87,7 +87,7 @@ async fn catalog(visit: &Visit, topic: Option<&str>) -> BTreeMap<String, Field> 
         describe(visit, ResourceType::Topic, topic),
         describe(visit, ResourceType::Broker, broker.as_deref())
     );
-    let broker_value = |name: &&str| in_topic_unit(name, kt_ops::configs::setting(of_broker.as_ref()?, name)?);
+    let broker_value = |name: &&str| in_topic_unit(name, kt_changes::configs::setting(of_broker.as_ref()?, name)?);
 
     let mut fields = BTreeMap::<String, Field>::new();
     for config in of_topic.into_iter().flatten().filter(|config| !config.is_sensitive) {

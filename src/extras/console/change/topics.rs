@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use kt_changes::configs::alter::ConfigChanges;
+use kt_changes::topics::description::Topic;
+use kt_changes::topics::{AlterTopics, Assignment, CreateTopics, DeleteTopics, Growth, PurgeTopics, Selection};
 use kt_client::admin::ConfigSource;
-use kt_ops::configs::alter::ConfigChanges;
-use kt_ops::topics::description::Topic;
-use kt_ops::topics::{AlterTopics, Assignment, CreateTopics, DeleteTopics, Growth, PurgeTopics, Selection};
 use maud::html;
 
 use super::{Form, Proposal, pairs, topic_configs};

@@ -1,14 +1,14 @@
 //! Takes a change in the journal back. Unlike `kt undo --force`, it never overwrites what has changed since.
 
+use kt_apply::connect;
+use kt_changes::journal::Status;
+use kt_changes::plan::Resource;
+use kt_changes::plan::undo::Undo;
+use kt_changes::reassign::course::Course;
+use kt_changes::reassign::survey;
 use kt_client::rest::share_a_server;
 use kt_client::wording::brief;
-use kt_ops::command::Command;
-use kt_ops::connect;
-use kt_ops::journal::Status;
-use kt_ops::plan::Resource;
-use kt_ops::plan::undo::Undo;
-use kt_ops::reassign::course::Course;
-use kt_ops::reassign::survey;
+use kt_common::command::Command;
 use maud::html;
 
 use super::{Proposal, Work};

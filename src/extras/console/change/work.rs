@@ -2,17 +2,17 @@
 
 use std::sync::Arc;
 
+use kt_apply::connect::{Step, Workers};
+use kt_apply::stages::{self, Stage};
+use kt_changes::journal::{Draft, Entry};
+use kt_changes::plan::losses::{self, Loss};
+use kt_changes::plan::{Change, Edit, Gate, Notice, Occasion, Outcome, Plans, Reviewer, harms};
+use kt_changes::reassign::course::Course;
 use kt_client::ApiError;
 use kt_client::admin::Admin;
 use kt_client::wording::brief;
+use kt_common::origin::Origin;
 use kt_formats::wire::ErrorCode;
-use kt_ops::apply::stages::{self, Stage};
-use kt_ops::connect::{Step, Workers};
-use kt_ops::journal::{Draft, Entry};
-use kt_ops::origin::Origin;
-use kt_ops::plan::losses::{self, Loss};
-use kt_ops::plan::{Change, Edit, Gate, Notice, Occasion, Outcome, Plans, Reviewer, harms};
-use kt_ops::reassign::course::Course;
 use parking_lot::Mutex;
 
 use super::moves;
@@ -189,7 +189,7 @@ impl Work {
         if let Some(registration) = &self.registration {
             outcomes.push(registration.apply(gate.as_deref())?);
         }
-        let is_well = |outcomes: &[Outcome]| !kt_ops::plan::has_failed(outcomes);
+        let is_well = |outcomes: &[Outcome]| !kt_changes::plan::has_failed(outcomes);
         let ending = Ending {
             gate,
             undone: visit.shared.journal.clone().zip(self.undoes.take()),
@@ -265,7 +265,7 @@ impl Work {
 #[derive(Debug)]
 pub struct Ending {
     gate: Option<Arc<Gate>>,
-    undone: Option<(kt_ops::journal::Journal, Entry)>,
+    undone: Option<(kt_changes::journal::Journal, Entry)>,
     warnings: Arc<Mutex<Vec<String>>>,
 }
 

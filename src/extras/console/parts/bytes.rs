@@ -1,12 +1,12 @@
 //! Keys and values as text. What is not text is shown as hex.
 
-use super::json::Node;
-
 use std::fmt::Write;
 
+use kt_common::words::size;
 use kt_formats::printable;
-use kt_ops::words::size;
 use maud::{Html, html};
+
+use super::json::Node;
 
 /// How much a row shows, how much a page, and how much of binary data.
 const ROW_BYTES: usize = 240;

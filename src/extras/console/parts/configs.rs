@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
+use kt_apply::connect::secrets::hide_embedded;
 use kt_client::admin::{ConfigEntry, ConfigSource};
-use kt_ops::connect::secrets::hide_embedded;
-use kt_ops::time::{parse_duration, short_duration};
-use kt_ops::words;
+use kt_common::time::{parse_duration, short_duration};
+use kt_common::words;
 use maud::{Html, html};
 
 /// A config's form field has this before the config's name.

@@ -1,7 +1,7 @@
 //! Changes as a table of before and after.
 
-use kt_ops::plan::wording::{self, action, shown};
-use kt_ops::plan::{Edit, Outcome, Resource, State};
+use kt_changes::plan::wording::{self, action, shown};
+use kt_changes::plan::{Edit, Outcome, Resource, State};
 use maud::{Html, html};
 
 use super::{Tone, amount, badge, configs, digits, table};

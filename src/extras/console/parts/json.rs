@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
+use kt_common::words::count;
 use kt_formats::printable;
-use kt_ops::records::members::Members;
-use kt_ops::words::count;
+use kt_records::members::Members;
 use maud::{Html, html};
 use serde_json::value::RawValue;
 

@@ -10,9 +10,9 @@ pub mod json;
 pub mod list;
 pub mod replicas;
 
-use kt_ops::lag::Verdict;
-use kt_ops::time::rough_duration;
-use kt_ops::visibility::Visibility;
+use kt_common::time::rough_duration;
+use kt_common::visibility::Visibility;
+use kt_health::lag::Verdict;
 use maud::{Html, ToHtml, html};
 
 use crate::cache::Loaded;
@@ -79,11 +79,9 @@ pub fn amount(count: usize) -> String {
 }
 
 pub fn size(bytes: Option<i64>) -> Html {
-    known(
-        bytes.map(
-            |bytes| html! { data value=(bytes) title={ (digits(bytes)) " bytes" } { (kt_ops::words::size(bytes)) } },
-        ),
-    )
+    known(bytes.map(
+        |bytes| html! { data value=(bytes) title={ (digits(bytes)) " bytes" } { (kt_common::words::size(bytes)) } },
+    ))
 }
 
 /// From a second on, in whole seconds.

@@ -327,7 +327,7 @@ fn login(source: &Source, file: &File, site: &Site, state: &Text, purpose: Purpo
     const NEEDS_ROLE: &str = "no user would have any permission; add a [[role]]";
     let dir = || {
         source.parse(state, |name| {
-            kt_ops::journal::create_private_dir(&source.beside(name)).map(|()| source.beside(name))
+            kt_changes::journal::create_private_dir(&source.beside(name)).map(|()| source.beside(name))
         })
     };
     match (&file.oidc, &file.proxy, file.role.first()) {

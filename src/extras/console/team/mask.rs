@@ -2,8 +2,8 @@
 
 use std::str::FromStr;
 
-use kt_ops::records::path::{Part, Path, Step};
-use kt_ops::records::{Decoder, Received};
+use kt_records::path::{Part, Path, Step};
+use kt_records::{Decoder, Received};
 
 use super::file::Line;
 use super::quotes::is_error_name;

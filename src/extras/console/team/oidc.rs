@@ -146,7 +146,7 @@ impl Oidc {
             (secret, None) => secret.as_ref().map(|secret| secret.get_ref().clone()),
         };
         let length = |text: &str| {
-            kt_ops::time::parse_duration(text)
+            kt_common::time::parse_duration(text)
                 .ok()
                 .filter(|length| (1..1 << 25).contains(&length.as_secs()) && text.parse::<u64>().is_err())
                 .ok_or("write a time up to a year, such as 12h")

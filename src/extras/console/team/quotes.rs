@@ -3,11 +3,11 @@
 
 use std::sync::LazyLock;
 
-use kt_ops::connect::Workers;
-use kt_ops::connect::status::Connector;
-use kt_ops::records::decode::LOOK_ALIKES;
-use kt_ops::records::path::Part;
-use kt_ops::records::{Decoder, DecodingWarning, Received};
+use kt_apply::connect::Workers;
+use kt_apply::connect::status::Connector;
+use kt_records::decode::LOOK_ALIKES;
+use kt_records::path::Part;
+use kt_records::{Decoder, DecodingWarning, Received};
 
 use super::mask::{self, Field};
 use super::rights::{Right, Rights};

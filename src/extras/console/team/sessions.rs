@@ -33,7 +33,7 @@ fn read(path: &Path) -> Option<Session> {
 
 impl Sessions {
     pub fn new(dir: PathBuf, realm: String) -> io::Result<Self> {
-        kt_ops::journal::create_private_dir(&dir)?;
+        kt_changes::journal::create_private_dir(&dir)?;
         Ok(Self { dir, realm })
     }
 

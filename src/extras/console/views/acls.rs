@@ -1,10 +1,10 @@
 //! Access control lists.
 
+use kt_changes::rows;
 use kt_client::admin::{AclBinding, AclPermission, PatternType};
+use kt_common::command::Command;
+use kt_common::visibility::all_acls;
 use kt_formats::wire::ErrorCode;
-use kt_ops::command::Command;
-use kt_ops::rows;
-use kt_ops::visibility::all_acls;
 use maud::{Html, html};
 
 use crate::page::{Failure, Page};

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use kt_ops::command::Command;
-use kt_ops::records::{LeaderTimeouts, Selection, Times};
+use kt_common::command::Command;
 use kt_pipeline::analyze::unused::{self, Unused};
 use kt_pipeline::analyze::{self, Analysis};
 use kt_pipeline::{Pass, Source};
+use kt_records::{LeaderTimeouts, Selection, Times};
 use maud::{Html, html};
 use serde_json::json;
 
@@ -147,7 +147,7 @@ pub async fn unused(visit: &Visit) -> Result<Page, Failure> {
     let idle = visit.params.get("idle").unwrap_or("7d");
     let (admin, length) = (
         visit.cluster.admin().await?,
-        kt_ops::time::parse_duration(idle).map_err(Failure::invalid)?,
+        kt_common::time::parse_duration(idle).map_err(Failure::invalid)?,
     );
     let survey = in_turn(visit, unused::survey(&admin, length)).await?;
     let columns: [Column<&Unused>; 6] = [

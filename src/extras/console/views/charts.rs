@@ -1,6 +1,6 @@
 //! Charts of lag and rate over time. They include only the topics and groups that the user may look at.
 
-use kt_ops::time::short_duration;
+use kt_common::time::short_duration;
 use maud::{Html, html};
 
 use crate::parts::{self, chart::chart};

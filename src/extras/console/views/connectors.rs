@@ -1,8 +1,8 @@
 //! The connectors of a Connect cluster. Their secrets are hidden before anything is rendered.
 
-use kt_ops::command::Command;
-use kt_ops::connect::status::{Connector, State};
-use kt_ops::connect::{self, Workers};
+use kt_apply::connect::status::{Connector, State};
+use kt_apply::connect::{self, Workers};
+use kt_common::command::Command;
 use maud::{Html, html};
 
 use crate::page::{Failure, Page};

@@ -1,6 +1,6 @@
 //! The dead letters of a topic, by origin and cause.
 
-use kt_ops::command::Command;
+use kt_common::command::Command;
 use kt_pipeline::dead_letters::{Choice, Custom, DEFAULT_MAX_ATTEMPTS, Fate, Group, Survey};
 use maud::{Html, html};
 

@@ -3,11 +3,11 @@
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::time::Instant;
 
+use kt_common::command::Command;
 use kt_formats::TopicPartition;
-use kt_ops::command::Command;
-use kt_ops::explain::{self, Cause, DEFAULT_OBSERVATION, Explanation};
-use kt_ops::findings::{Id, Ignored, StatusFinding};
-use kt_ops::lag::Group;
+use kt_health::explain::{self, Cause, DEFAULT_OBSERVATION, Explanation};
+use kt_health::findings::{Id, Ignored, StatusFinding};
+use kt_health::lag::Group;
 use maud::{Html, html};
 use tokio::sync::{Mutex, Semaphore};
 
@@ -136,7 +136,7 @@ async fn findings(visit: &Visit, group: &str, observation: &Observation) -> Html
                     }
                     @if !similar.is_empty() {
                         details.fold {
-                            summary { "The same in " (kt_ops::words::count(similar.len(), "more partition")) }
+                            summary { "The same in " (kt_common::words::count(similar.len(), "more partition")) }
                             @for cause in similar.iter().take(MAX_SIMILAR) { (cause_and_remedy(visit, group, cause.clone())) }
                         }
                     }

@@ -1,8 +1,8 @@
 //! Consumer groups, with their lag and verdicts.
 
 use kt_client::wording::brief;
-use kt_ops::command::Command;
-use kt_ops::lag::{self, Group, PartitionLag, Report, Verdict};
+use kt_common::command::Command;
+use kt_health::lag::{self, Group, PartitionLag, Report, Verdict};
 use maud::{Html, html};
 
 use crate::cluster::QUESTION_LIMIT;

@@ -1,11 +1,11 @@
 //! The findings of `kt status`, as far as the user's roles show them.
 
-use kt_ops::command::Command;
-use kt_ops::findings::{self, Id, Ignored, Snapshot, StatusFinding, Subjects};
-use kt_ops::lag::Report;
-use kt_ops::status::Status;
-use kt_ops::status::report::unchecked_in;
-use kt_ops::words::count;
+use kt_common::command::Command;
+use kt_common::words::count;
+use kt_health::findings::{self, Id, Ignored, Snapshot, StatusFinding, Subjects};
+use kt_health::lag::Report;
+use kt_health::status::Status;
+use kt_health::status::report::unchecked_in;
 use maud::{Html, html};
 
 use super::brokers;

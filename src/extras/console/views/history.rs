@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use kt_ops::records::path::Part;
-use kt_ops::records::search::Found;
-use kt_ops::records::{Decoder, Received, Record};
+use kt_records::path::Part;
+use kt_records::search::Found;
+use kt_records::{Decoder, Received, Record};
 use maud::{Html, html};
 use tokio::time::{Instant, timeout_at};
 

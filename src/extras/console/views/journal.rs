@@ -1,10 +1,10 @@
 //! The changes that were made to this cluster from this machine, in the console or by commands.
 
-use kt_ops::command::Command;
-use kt_ops::identity::Identity;
-use kt_ops::journal::{Entry, Journal, Recorded, RunningMoves, Status};
-use kt_ops::plan::Outcome;
-use kt_ops::rows;
+use kt_changes::journal::{Entry, Journal, Recorded, RunningMoves, Status};
+use kt_changes::plan::Outcome;
+use kt_changes::rows;
+use kt_common::command::Command;
+use kt_common::identity::Identity;
 use maud::{Html, html};
 
 use crate::page::{Failure, Page};

@@ -1,6 +1,6 @@
 //! The nodes of an embedded cluster: break them, and watch leaders and in-sync replicas change.
 
-use kt_ops::command::Command;
+use kt_common::command::Command;
 use maud::{Html, html};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -110,7 +110,7 @@ fn card(visit: &Visit, node: &Node, count: usize) -> Html {
                 @else { (badge(Tone::Good, "Running")) }
                 @if node.controller { " " (badge(Tone::Plain, "Controller")) }
             }
-            p.hint { "Leads " (kt_ops::words::count(node.leaders, "partition")) }
+            p.hint { "Leads " (kt_common::words::count(node.leaders, "partition")) }
             div.actions {
                 @if node.running { (button("kill", "danger", "Kill")) } @else { (button("restart", "primary", "Restart")) }
                 @if is_isolated { (button("heal", "", "Reconnect")) } @else if count > 1 { (button("isolate", "", "Isolate")) }

@@ -1,10 +1,10 @@
 //! What `kt status` finds, the brokers, and traffic and lag over time.
 
-use kt_ops::command::Command;
-use kt_ops::findings::{self, Ignored, Snapshot};
-use kt_ops::lag::{Report, Verdict};
-use kt_ops::status::report::as_json_with;
-use kt_ops::status::{self, Status};
+use kt_common::command::Command;
+use kt_health::findings::{self, Ignored, Snapshot};
+use kt_health::lag::{Report, Verdict};
+use kt_health::status::report::as_json_with;
+use kt_health::status::{self, Status};
 use maud::{Html, html};
 
 use super::{brokers, charts};

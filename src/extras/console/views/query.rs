@@ -3,11 +3,11 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use kt_ops::command::Command;
-use kt_ops::connect::stored::HideSecrets;
-use kt_ops::records::path::Part;
-use kt_ops::records::{Decoder, Received, Selection};
-use kt_ops::words::count;
+use kt_apply::connect::stored::HideSecrets;
+use kt_common::command::Command;
+use kt_common::words::count;
+use kt_records::path::Part;
+use kt_records::{Decoder, Received, Selection};
 use kt_schemas::framing::{KEY_HEADER, VALUE_HEADER};
 use kt_sql::{Access, Answer, Heading, Options, Session};
 use maud::{Html, html};

@@ -1,9 +1,10 @@
 //! Partitions that are moving, and the planner.
 
-use kt_ops::command::Command;
-use kt_ops::reassign::summary::Holdings;
-use kt_ops::reassign::survey;
-use kt_ops::{rows, words};
+use kt_changes::reassign::summary::Holdings;
+use kt_changes::reassign::survey;
+use kt_changes::rows;
+use kt_common::command::Command;
+use kt_common::words;
 use maud::{Html, html};
 
 use crate::change::moves::{self, Planned, Run};

@@ -4,9 +4,9 @@ use std::ops::ControlFlow;
 
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
-use kt_ops::connect::stored::HideSecrets;
-use kt_ops::records::path::Part;
-use kt_ops::records::{Event, Reader, Received, Record, scan};
+use kt_apply::connect::stored::HideSecrets;
+use kt_records::path::Part;
+use kt_records::{Event, Reader, Received, Record, scan};
 use maud::{Html, html};
 
 use super::records::json_line;
@@ -31,7 +31,7 @@ pub async fn read<T>(
 
 async fn read_with_selection<T>(
     visit: &Visit,
-    then: impl Fn(&kt_ops::records::Selection, &Record<'_>, &Received<'_>) -> T,
+    then: impl Fn(&kt_records::Selection, &Record<'_>, &Received<'_>) -> T,
 ) -> Result<(T, Vec<String>), Failure> {
     let query = Query::of(visit)?;
     let (partition, offset) = query
@@ -207,7 +207,7 @@ fn part(visit: &Visit, raw: &Record<'_>, r: &Received<'_>, which: Part) -> Html 
 fn schema(visit: &Visit, subject: &str, id: &str) -> Html {
     #[cfg(feature = "schemas")]
     if let Ok(Some(registry)) = visit.cluster.registry()
-        && let Some(found) = kt_ops::subjects::version_of(&registry, subject, id)
+        && let Some(found) = kt_records::subjects::version_of(&registry, subject, id)
     {
         let url = visit.url("subject", &[("subject", &subject), ("version", &found.version)]);
         return html! { a href=(url) { (subject) ", version " (found.version) } ", " (found.schema.kind) " schema " (id) };

@@ -1,7 +1,7 @@
 //! The subjects of a schema registry, and how their versions differ.
 
-use kt_ops::command::Command;
-use kt_ops::subjects::{self, Subject};
+use kt_common::command::Command;
+use kt_records::subjects::{self, Subject};
 use kt_schemas::client::{Client, Version};
 use maud::html;
 

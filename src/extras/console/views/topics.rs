@@ -2,9 +2,9 @@
 
 use std::collections::HashMap;
 
-use kt_ops::command::Command;
-use kt_ops::survey::Topic;
-use kt_ops::topics::details;
+use kt_changes::topics::details;
+use kt_common::command::Command;
+use kt_common::survey::Topic;
 use maud::{Html, html};
 
 use crate::page::{Failure, Page};

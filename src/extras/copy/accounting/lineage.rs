@@ -16,7 +16,7 @@ use kt_client::admin::Admin;
 use kt_client::consumer::mark::{Mark, Verdict};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
-use kt_ops::records::{Cause, Gap};
+use kt_records::{Cause, Gap};
 
 use crate::accounting::account::{Account, Epoch};
 use crate::error::{Result, refused};

@@ -6,9 +6,9 @@
 
 use std::collections::HashMap;
 
+use kt_changes::groups::internal_topics;
 use kt_client::admin::Admin;
-use kt_ops::groups::internal_topics;
-use kt_ops::records::{Cause, Gap};
+use kt_records::{Cause, Gap};
 
 use crate::cluster::survey;
 use crate::error::Result;

@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use kt_client::wording;
 use kt_formats::TopicPartition;
-use kt_ops::records::Gap;
+use kt_records::Gap;
 
 use crate::accounting::ranges::in_words;
 use crate::backup::Damage;
@@ -117,7 +117,7 @@ pub enum Shortfall {
         "the target keeps {} that partition {partition} of the source no longer has, and has missed the tombstones; the \
          first is at offset {first_offset} of the target. Copy to a new topic with --rename. Or stop the source's \
          producers, run this again, and delete the keys that it still reports with 'kt produce --tombstone'",
-        kt_ops::words::count(*.keys, "key")
+        kt_common::words::count(*.keys, "key")
     )]
     MissedTombstones {
         partition: TopicPartition,
@@ -128,7 +128,7 @@ pub enum Shortfall {
         "the target keeps {} that the filtered backup of partition {partition} lacks, after a deletion or a change \
          that its filters drop; the first is at offset {first_offset} of the target. Restore to a new topic with \
          --rename",
-        kt_ops::words::count(*.keys, "key")
+        kt_common::words::count(*.keys, "key")
     )]
     NoLongerSelected {
         partition: TopicPartition,
@@ -138,7 +138,7 @@ pub enum Shortfall {
     #[error(
         "the backup keeps {} that partition {partition} has deleted, and has no free offsets for the tombstones; begin \
          a new backup",
-        kt_ops::words::count(*.keys, "key")
+        kt_common::words::count(*.keys, "key")
     )]
     NoRoomForTombstones { partition: TopicPartition, keys: usize },
     #[error(

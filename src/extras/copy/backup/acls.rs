@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use kt_changes::acls::changes::covers;
 use kt_client::admin::{AclBinding, AclPermission, AclResourceType};
-use kt_ops::acls::changes::covers;
 
 use super::manifest::Manifest;
 use crate::cluster::client_acls::Clients;

@@ -9,10 +9,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::{StreamExt, TryStreamExt, stream};
+use kt_changes::plan::Reviewer;
+use kt_common::words::count;
 use kt_formats::TopicPartition;
 use kt_java::lang::now_ms;
-use kt_ops::plan::Reviewer;
-use kt_ops::words::count;
 
 use super::claim::Claim;
 use super::manifest::{Manifest, PartitionView, StoredTopic};

@@ -11,8 +11,8 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
+use kt_common::harm::{Harm, HarmId};
 use kt_formats::TopicPartition;
-use kt_ops::harm::{Harm, HarmId};
 
 use super::care::{self, Pruned};
 use super::claim::Claim;

@@ -13,7 +13,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use kt_client::admin::AclBinding;
 use kt_formats::TopicPartition;
-use kt_ops::records::Span;
+use kt_records::Span;
 use parking_lot::Mutex;
 use tokio::sync::mpsc;
 

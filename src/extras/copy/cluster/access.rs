@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use kt_client::admin::{AccessControlEntry, AclBinding, AclPermission, AclResourceType, Admin};
-use kt_ops::harm::HarmId;
+use kt_common::harm::HarmId;
 use uuid::Uuid;
 
 use super::acls::{self, Acls, brokers_checksum, literal_acl};

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
+use kt_changes::acls::changes::covers;
 use kt_client::ApiError;
 use kt_client::admin::{
     AccessControlEntry, AclBinding, AclOperation, AclResourceType, Admin, DescribeClusterOptions, PatternType,
     ResourcePattern,
 };
-use kt_ops::acls::changes::covers;
-use kt_ops::visibility::all_acls;
+use kt_common::visibility::all_acls;
 
 use super::configs::broker_configs;
 use crate::error::Result;

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use kt_changes::acls::changes::covers;
 use kt_client::admin::{
     AccessControlEntry, AclBinding, AclPermission, AclResourceType, Admin, ListGroupsOptions, ListTransactionsOptions,
     PatternType, ResourcePattern,
 };
 use kt_client::wording;
-use kt_ops::acls::changes::covers;
 
 use super::acls::EVERYBODY;
 use crate::error::Result;

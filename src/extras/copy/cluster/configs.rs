@@ -14,9 +14,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use kt_changes::writes::Limits;
 use kt_client::admin::{Admin, ConfigEntry, ConfigSource, ResourceType};
 use kt_formats::wire::ErrorCode;
-use kt_ops::writes::Limits;
 use serde::{Deserialize, Serialize};
 
 use super::survey::{self, setting};
@@ -400,7 +400,7 @@ fn choose_replication_factor(
         notify(&format!(
             "warning: topic {name} gets a replication factor of {possible} in place of {of_source}, because the target \
              has only {}",
-            kt_ops::words::count(target.brokers, "broker")
+            kt_common::words::count(target.brokers, "broker")
         ));
     }
     Some(of_source.min(possible))
@@ -534,7 +534,7 @@ fn fit_min_isr(
         notify(&format!(
             "warning: topic {} gets {MIN_ISR}={effective} in place of {of_source}, because it has only {}{advice}",
             target.name,
-            kt_ops::words::count(usize::from(factor.unsigned_abs()), "replica")
+            kt_common::words::count(usize::from(factor.unsigned_abs()), "replica")
         ));
     }
 }

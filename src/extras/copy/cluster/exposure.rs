@@ -6,11 +6,11 @@
 
 use std::collections::BTreeSet;
 
+use kt_changes::acls::changes::AddAcls;
+use kt_changes::plan::{Edit, Gate, Plans};
 use kt_client::admin::{AccessControlEntry, AclBindingFilter, AclOperation, AclPermission, Admin, PatternType};
 use kt_client::wording;
-use kt_ops::acls::changes::AddAcls;
-use kt_ops::harm::{Consent, Harm, HarmId};
-use kt_ops::plan::{Edit, Gate, Plans};
+use kt_common::harm::{Consent, Harm, HarmId};
 
 use super::acls::{ALLOW_EVERYONE, Acls, DefaultAccess, EVERYBODY, is_denied, literal_acl};
 use super::prepare::fail_on_rejection;

@@ -10,14 +10,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures_util::future::join_all;
+use kt_changes::groups::changes::SetOffsets;
+use kt_changes::groups::{Committed, Kind, states};
+use kt_changes::plan::Plan;
 use kt_client::admin::{Admin, GroupOffsets, GroupState, Items, ListGroupsOptions, OffsetAndMetadata};
 use kt_client::{ApiError, wording};
+use kt_common::harm::{Harm, HarmId};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
-use kt_ops::groups::changes::SetOffsets;
-use kt_ops::groups::{Committed, Kind, states};
-use kt_ops::harm::{Harm, HarmId};
-use kt_ops::plan::Plan;
 
 use super::history::History;
 use super::ledger::OffsetMapping;

@@ -16,9 +16,8 @@ use kt_client::admin::{Admin, IsolationLevel, OffsetSpec};
 use kt_client::consumer::Event;
 use kt_client::wording;
 use kt_formats::TopicPartition;
-use kt_ops::records::Span;
-use kt_ops::records::open_transactions::CommitFinder;
-use kt_ops::storage;
+use kt_records::open_transactions::CommitFinder;
+use kt_records::{Span, storage};
 
 use crate::error::Result;
 use crate::transfer::source::Cluster;

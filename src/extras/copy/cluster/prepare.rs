@@ -10,6 +10,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+use kt_changes::acls::changes::AddAcls;
+use kt_changes::configs::changes::AlterConfigs;
+use kt_changes::plan::{Edit, Gate, Occasion, Outcome, Plans, Resource};
+use kt_changes::topics::changes::{AddPartitions, Definition};
+use kt_changes::writes::Limits;
 use kt_client::admin::{
     AclOperation, Admin, ConfigEntry, ConfigResource, IsolationLevel, NewPartitions, NewTopic, OffsetSpec,
     ResourceType, TopicDescription,
@@ -17,11 +22,6 @@ use kt_client::admin::{
 use kt_client::producer::{self, Producer};
 use kt_client::{ApiError, wording};
 use kt_formats::wire::ErrorCode;
-use kt_ops::acls::changes::AddAcls;
-use kt_ops::configs::changes::AlterConfigs;
-use kt_ops::plan::{Edit, Gate, Occasion, Outcome, Plans, Resource};
-use kt_ops::topics::changes::{AddPartitions, Definition};
-use kt_ops::writes::Limits;
 use tokio::time::Instant;
 
 use super::Writer;

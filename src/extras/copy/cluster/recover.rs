@@ -6,10 +6,10 @@
 
 use std::collections::HashMap;
 
+use kt_common::harm::{Harm, HarmId};
 use kt_formats::TopicPartition;
 use kt_formats::record::Batch;
-use kt_ops::harm::{Harm, HarmId};
-use kt_ops::records::{Cause, Gap, Span};
+use kt_records::{Cause, Gap, Span};
 
 use super::ledger::{Entry, Ledger, NO_PRODUCER, PartitionKey};
 use crate::error::{Result, refused};

@@ -11,7 +11,7 @@
 
 use std::collections::HashMap;
 
-use kt_ops::harm::{Harm, HarmId};
+use kt_common::harm::{Harm, HarmId};
 use uuid::Uuid;
 
 use super::history::Sides;

@@ -8,17 +8,17 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
+pub(crate) use kt_changes::configs::{configs, setting};
 use kt_client::admin::{
     AclBinding, AclOperation, Admin, ConfigEntry, ConfigSource, IsolationLevel, ListGroupsOptions, OffsetSpec,
     ResourceType, TopicDescription,
 };
 use kt_client::{ApiError, wording};
+use kt_common::visibility::Visibility;
 use kt_formats::TopicPartition;
 use kt_formats::check::Truth;
 use kt_formats::wire::ErrorCode;
-pub(crate) use kt_ops::configs::{configs, setting};
-pub(crate) use kt_ops::storage::{describe_new, offsets};
-use kt_ops::visibility::Visibility;
+pub(crate) use kt_records::storage::{describe_new, offsets};
 
 use super::configs::{LOG_APPEND_TIME, MIN_ISR, TIMESTAMP_TYPE, cleanup_configs};
 use super::open_transactions;
@@ -53,7 +53,7 @@ pub(crate) async fn offsets_at(admin: &Admin, topics: &[Topic], ms: i64) -> Resu
 }
 
 pub(crate) async fn acls(admin: &Admin) -> Result<BTreeSet<AclBinding>> {
-    Ok(kt_ops::visibility::all_acls(admin).await?)
+    Ok(kt_common::visibility::all_acls(admin).await?)
 }
 
 /// Returns the configs that are set on the topic itself, rather than inherited from the broker.

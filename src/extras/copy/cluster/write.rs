@@ -10,12 +10,12 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 
+use kt_changes::configs::changes::AlterConfigs;
+use kt_changes::plan::{Gate, Plan};
 use kt_client::admin::{Admin, ConfigResource, ResourceType};
 use kt_client::consumer::mark::Mark;
 use kt_client::producer::{self, BatchId, Numbered, Outcome, Producer, ProducerId, Progress, Sequence};
 use kt_formats::TopicPartition;
-use kt_ops::configs::changes::AlterConfigs;
-use kt_ops::plan::{Gate, Plan};
 
 use super::configs::{self, Rejection, replaced_timestamps};
 use super::groups::{Remarks, Translation};

@@ -5,7 +5,7 @@ use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash, Hasher};
 
 use kt_client::admin::{IsolationLevel, OffsetSpec};
 use kt_formats::record::Record;
-use kt_ops::records::{Cause, Gap};
+use kt_records::{Cause, Gap};
 
 use crate::cluster::survey;
 use crate::error::{Result, refused};

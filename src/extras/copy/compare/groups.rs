@@ -11,7 +11,7 @@
 
 use std::ops::Range;
 
-use kt_ops::words::count;
+use kt_common::words::count;
 
 use super::align::{Alignment, SOURCE, TARGET};
 use crate::cluster::groups::Commit;

@@ -22,10 +22,10 @@ use std::fmt;
 use futures_util::FutureExt;
 use futures_util::future::LocalBoxFuture;
 use kt_client::wording;
+use kt_common::harm::HarmId;
+use kt_common::words::count;
 use kt_formats::TopicPartition;
 use kt_formats::check::Truth;
-use kt_ops::harm::HarmId;
-use kt_ops::words::count;
 
 use self::align::{Alignment, SOURCE, TARGET, Tally};
 use self::digests::{KeyIds, Log};

@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use std::hash::{BuildHasher, RandomState};
 
 use kt_client::wording::list;
-use kt_ops::harm::{Harm, HarmId};
+use kt_common::harm::{Harm, HarmId};
 
 use crate::accounting::ranges::Ranges;
 use crate::cluster::{self, configs::CLEANUP_POLICY};

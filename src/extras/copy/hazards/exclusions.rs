@@ -4,9 +4,9 @@
 //! search for a word, or without a typo. The same holds for each of its alternatives. One that simply matches
 //! nothing is fine, because its topics may not exist yet.
 
+use kt_common::harm::{Harm, HarmId};
+use kt_common::spelling::slip_of;
 use kt_java::regex::JavaRegex;
-use kt_ops::harm::{Harm, HarmId};
-use kt_ops::spelling::slip_of;
 
 use crate::error::Result;
 use crate::inventory::Topic;

@@ -6,9 +6,9 @@
 
 use std::collections::HashMap;
 
+use kt_common::harm::{Harm, HarmId};
+use kt_common::words::count;
 use kt_formats::check::Truth;
-use kt_ops::harm::{Harm, HarmId};
-use kt_ops::words::count;
 
 use crate::accounting::ranges::Ranges;
 use crate::cluster::provenance::{Origin, Provenance};

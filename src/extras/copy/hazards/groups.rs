@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use kt_ops::harm::{Harm, HarmId};
+use kt_common::harm::{Harm, HarmId};
 
 use crate::cluster::{self, groups::commits};
 use crate::error::Result;

@@ -26,8 +26,8 @@ pub(crate) mod unmatched_fields;
 use std::collections::{BTreeMap, HashMap};
 
 use kt_client::admin::{IsolationLevel, OffsetSpec};
+use kt_common::words::count;
 use kt_formats::check::Truth;
-use kt_ops::words::count;
 
 use crate::accounting::ranges::Ranges;
 use crate::backup::Pruned;

@@ -9,9 +9,9 @@
 
 use std::collections::HashMap;
 
+use kt_common::harm::{Harm, HarmId};
+use kt_common::words::count;
 use kt_formats::TopicPartition;
-use kt_ops::harm::{Harm, HarmId};
-use kt_ops::words::count;
 
 use super::Overlap;
 use crate::accounting::ranges::Ranges;

@@ -6,8 +6,8 @@
 
 use std::collections::HashMap;
 
+use kt_common::harm::{Harm, HarmId};
 use kt_formats::check::Truth;
-use kt_ops::harm::{Harm, HarmId};
 
 use super::{is_compacted_in_target, shapers_with_offsets, skip_records};
 use crate::accounting::ranges::Ranges;

@@ -7,7 +7,7 @@
 use std::collections::HashSet;
 
 use kt_client::admin::{IsolationLevel, OffsetSpec};
-use kt_ops::harm::{Harm, HarmId};
+use kt_common::harm::{Harm, HarmId};
 
 use super::Overlap;
 use crate::compare::digests::Log;

@@ -7,9 +7,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kt_ops::harm::{Harm, HarmId};
-use kt_ops::plan::losses::IMMINENT_MS;
-use kt_ops::time::short_duration;
+use kt_changes::plan::losses::IMMINENT_MS;
+use kt_common::harm::{Harm, HarmId};
+use kt_common::time::short_duration;
 
 use crate::cluster::Prepared;
 use crate::cluster::configs::{RETENTION_BYTES, RETENTION_MS, UNLIMITED, retention_limit};

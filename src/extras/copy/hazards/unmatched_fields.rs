@@ -2,8 +2,8 @@
 //!
 //! `hits` says for each mask whether it has found its field in any record.
 
-use kt_ops::harm::{Harm, HarmId};
-use kt_ops::records::Filter;
+use kt_common::harm::{Harm, HarmId};
+use kt_records::Filter;
 
 use crate::error::Result;
 use crate::options::Options;

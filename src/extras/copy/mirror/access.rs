@@ -3,9 +3,9 @@
 
 use std::collections::BTreeSet;
 
+use kt_changes::acls::changes::covers;
 use kt_client::admin::{AclBinding, AclOperation, AclPermission, AclResourceType, PatternType};
-use kt_ops::acls::changes::covers;
-use kt_ops::harm::{Harm, HarmId};
+use kt_common::harm::{Harm, HarmId};
 
 use super::survey::{TopicPair, TopicSurvey};
 use crate::cluster::acls::{self, Acls, EVERYBODY, brokers_checksum};

@@ -15,12 +15,12 @@
 use std::collections::{HashMap, HashSet};
 use std::ops::ControlFlow;
 
+use kt_changes::groups::{self, Kind};
 use kt_client::admin::Admin;
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
-use kt_ops::groups::{self, Kind};
-use kt_ops::records::Received;
-use kt_ops::storage::Extent;
+use kt_records::Received;
+use kt_records::storage::Extent;
 use serde_json::json;
 
 use super::Flow;

@@ -11,7 +11,7 @@ use bytes::{Buf, BufMut};
 use kt_client::consumer::mark::Mark;
 use kt_client::producer::partition_of;
 use kt_formats::TopicPartition;
-use kt_ops::records::Received;
+use kt_records::Received;
 use serde::{Deserialize, Serialize};
 
 use super::trail::Trail;

@@ -14,7 +14,7 @@ use kt_client::props::Properties;
 use kt_formats::TopicPartition;
 use kt_formats::boxed;
 use kt_formats::record::Record;
-use kt_ops::storage::Topic;
+use kt_records::storage::Topic;
 use tokio::sync::watch;
 
 use super::checkpoints::Checkpoints;

@@ -12,9 +12,9 @@ use kt_client::producer::{Options, Producer};
 use kt_formats::TopicPartition;
 use kt_formats::record::{BatchOptions, RecordBatchBuilder};
 use kt_java::lang::now_ms;
-use kt_ops::records::Received;
-pub(super) use kt_ops::storage::settled_extents;
-use kt_ops::storage::{Extent, Topic};
+use kt_records::Received;
+pub(super) use kt_records::storage::settled_extents;
+use kt_records::storage::{Extent, Topic};
 
 use super::config::{InternalTopic, Side};
 use super::formats::Entry;
@@ -69,7 +69,7 @@ pub(super) async fn read(
     extents: Vec<Extent>,
     each: impl FnMut(&Received<'_>) -> ControlFlow<()>,
 ) -> Result {
-    Ok(kt_ops::storage::read_committed(&side.consumer, extents, each).await?)
+    Ok(kt_records::storage::read_committed(&side.consumer, extents, each).await?)
 }
 
 /// Queues the entries in the producer. Call [`flush`] to wait for them.

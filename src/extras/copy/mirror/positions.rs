@@ -18,7 +18,7 @@ use std::time::Duration;
 use kt_client::admin::{IsolationLevel, OffsetSpec};
 use kt_client::consumer::mark::Mark;
 use kt_client::net::metadata::is_other_topic;
-use kt_ops::storage::{self, Extent};
+use kt_records::storage::{self, Extent};
 
 use super::formats::{Position, mark_in_header, trail_in_header};
 use super::internal;

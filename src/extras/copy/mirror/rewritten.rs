@@ -13,7 +13,7 @@ use std::sync::Arc;
 use kt_client::admin::{Admin, ResourceType};
 use kt_formats::TopicPartition;
 use kt_formats::record::{Batch, BatchOptions, RecordBatchBuilder};
-use kt_ops::storage::Topic;
+use kt_records::storage::Topic;
 
 use super::survey::MirroredTopic;
 use super::{Flow, Hooks};

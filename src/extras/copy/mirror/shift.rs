@@ -25,7 +25,7 @@ use kt_client::consumer::{Assignment, Consumer, Event, KnownTopic, Scope, Settin
 use kt_client::producer::{self, Identity, Producer};
 use kt_client::wording;
 use kt_formats::TopicPartition;
-use kt_ops::records::{Chunk, Selection, Times};
+use kt_records::{Chunk, Selection, Times};
 use tokio::sync::{Notify, Semaphore, mpsc};
 
 use super::Flow;

@@ -15,8 +15,8 @@ use kt_client::admin::{
     ConfigSource, Items, NewPartitions, NewTopic, PatternType, ResourceType, TopicDescription,
 };
 use kt_client::{ApiError, wording};
+use kt_common::identity::{Identity, Kinship};
 use kt_formats::wire::ErrorCode;
-use kt_ops::identity::{Identity, Kinship};
 
 use super::Flow;
 use super::trail::TopicIds;

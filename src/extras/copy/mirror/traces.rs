@@ -7,7 +7,7 @@ use std::ops::ControlFlow;
 use kt_client::admin::{IsolationLevel, OffsetSpec};
 use kt_client::consumer::Received;
 use kt_formats::TopicPartition;
-use kt_ops::storage::{self, Extent};
+use kt_records::storage::{self, Extent};
 use serde::Deserialize;
 
 use super::formats::{Checkpoint, Position};

@@ -11,7 +11,6 @@ use std::collections::BTreeMap;
 use kt_formats::TopicPartition;
 use kt_formats::check::Truth;
 use kt_formats::record::Record;
-use kt_ops::records;
 
 use super::key_comparison::KeyComparison;
 use super::read_plan::ReadPlan;
@@ -161,7 +160,7 @@ impl ReadPlan {
                 // The filters would read a translated schema id with the source's registry.
                 let may_be_translated = self.options.translates && may_have_schema_id(record.key);
                 let is_rejected = !may_be_translated
-                    && records::Record::of(&fetched.partition, record, |record| {
+                    && kt_records::Record::of(&fetched.partition, record, |record| {
                         self.options.selection.rejects_key(&record.received)
                     });
 

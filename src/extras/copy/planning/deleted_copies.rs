@@ -5,9 +5,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kt_changes::groups::internal_topics::is_repartition;
 use kt_client::wording;
-use kt_ops::groups::internal_topics::is_repartition;
-use kt_ops::harm::HarmId;
+use kt_common::harm::HarmId;
 
 use super::job::{Job, Prepared};
 use super::offsets::ResumePoints;

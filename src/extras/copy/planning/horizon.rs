@@ -9,7 +9,7 @@
 
 use std::collections::HashMap;
 
-use kt_ops::records::{Cause, Gap};
+use kt_records::{Cause, Gap};
 
 use crate::accounting::shortfall::Shortfall;
 use crate::error::{Result, refused};

@@ -11,10 +11,10 @@ use std::path::PathBuf;
 
 use futures_util::FutureExt;
 use futures_util::future::LocalBoxFuture;
+use kt_changes::plan::Edit;
 use kt_client::consumer::Scope;
 use kt_formats::boxed;
-use kt_ops::plan::Edit;
-use kt_ops::records::{Filter, Pattern};
+use kt_records::{Filter, Pattern};
 
 use crate::Watcher;
 use crate::accounting::shortfall::Shortfall;

@@ -1,9 +1,9 @@
 //! Refuses a run whose compacted target may keep deleted keys, where [`super::tombstones`] cannot name those keys for
 //! certain. A source without a hole after the end of the earlier copy has lost no tombstone, and is not refused.
 
+use kt_common::harm::{Harm, HarmId};
+use kt_common::words::count;
 use kt_formats::check::Truth;
-use kt_ops::harm::{Harm, HarmId};
-use kt_ops::words::count;
 
 use super::job::Job;
 use super::read_plan::ReadPlan;

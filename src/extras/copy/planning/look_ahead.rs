@@ -14,7 +14,7 @@ use futures_util::FutureExt;
 use futures_util::future::LocalBoxFuture;
 use kt_formats::TopicPartition;
 use kt_formats::record::{Batch, Record};
-use kt_ops::records::Filter;
+use kt_records::Filter;
 
 use crate::accounting::purges;
 use crate::accounting::shortfall::Shortfall;

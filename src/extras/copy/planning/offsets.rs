@@ -15,7 +15,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::ops::Range;
 
 use kt_client::wording;
-use kt_ops::records::Filter;
+use kt_records::Filter;
 
 use crate::accounting::account::{Account, Ids};
 use crate::accounting::lineage::{self, Lineage};

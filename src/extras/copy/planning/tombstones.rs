@@ -15,9 +15,9 @@
 
 use std::collections::{BTreeSet, HashMap};
 
+use kt_common::harm::HarmId;
+use kt_common::words::count;
 use kt_formats::check::Truth;
-use kt_ops::harm::HarmId;
-use kt_ops::words::count;
 
 use super::absent_keys::EarlierCopies;
 use super::job::{Job, Prepared};

@@ -15,10 +15,10 @@ use std::cell::RefCell;
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
+use kt_changes::plan::{Edit, Gate};
+use kt_common::harm::{Consent, Harm, HarmId};
 use kt_formats::boxed;
 use kt_formats::record::Record;
-use kt_ops::harm::{Consent, Harm, HarmId};
-use kt_ops::plan::{Edit, Gate};
 use kt_schemas::Schema;
 use kt_schemas::client::{Client, ClientError};
 use kt_schemas::framing::{KEY_HEADER, SchemaId, VALUE_HEADER};

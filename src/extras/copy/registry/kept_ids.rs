@@ -6,10 +6,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
+use kt_common::harm::{Harm, HarmId};
 use kt_formats::boxed;
 use kt_formats::record::Record;
-use kt_ops::harm::{Harm, HarmId};
-use kt_ops::records::decode::plausible_schema_id;
+use kt_records::decode::plausible_schema_id;
 
 use super::copier::{LONG_BYTES, has_id_in_header, untranslated_header};
 use super::origin::{Origin, SchemasTopic};

@@ -12,7 +12,7 @@
 
 use std::collections::{BTreeSet, HashMap};
 
-use kt_ops::plan::{Edit, Gate, Resource, State};
+use kt_changes::plan::{Edit, Gate, Resource, State};
 use kt_schemas::client::{Client, ClientError, Reference, SchemaText, Setting, Version};
 use kt_schemas::{Dependency, Direction};
 

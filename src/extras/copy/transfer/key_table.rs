@@ -9,7 +9,7 @@ use std::collections::HashMap;
 use kt_formats::TopicPartition;
 use kt_formats::check::Truth;
 use kt_formats::record::Record;
-use kt_ops::records::{self, Received};
+use kt_records::Received;
 
 use super::shape::Shaper;
 use super::source::FetchedBatches;
@@ -98,7 +98,7 @@ impl KeyTable {
         // The filters cannot judge a record that the copy has changed.
         let is_changed = options.translates || !options.masks.is_empty();
         let is_selected = is_changed
-            || records::Record::of(partition, record, |record| {
+            || kt_records::Record::of(partition, record, |record| {
                 options.selection.evaluate(&record.received) == Truth::Yes
             });
 
@@ -129,7 +129,7 @@ impl KeyTable {
                 return;
             }
 
-            let is_needed = records::Record::of(&fetched.partition, record, |parsed| {
+            let is_needed = kt_records::Record::of(&fetched.partition, record, |parsed| {
                 self.apply(shaper, key, &parsed.received, record.timestamp)
             });
             if is_needed {

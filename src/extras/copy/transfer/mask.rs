@@ -4,9 +4,9 @@
 use std::fmt;
 use std::str::FromStr;
 
-use kt_ops::records::Filter;
-use kt_ops::records::members::Members;
-use kt_ops::records::path::{Part, Path, Step};
+use kt_records::Filter;
+use kt_records::members::Members;
+use kt_records::path::{Part, Path, Step};
 use serde_json::value::RawValue;
 
 use crate::hazards::exclusions::is_near_miss;

@@ -23,10 +23,10 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::ops::Range;
 use std::time::Duration;
 
+use kt_common::progress::Watcher;
 use kt_formats::check::Truth;
 use kt_java::lang::now_ms;
-use kt_ops::progress::Watcher;
-use kt_ops::records::{Cause, Gap};
+use kt_records::{Cause, Gap};
 use tokio::time::Instant;
 
 use self::groups::GroupOffsets;

@@ -14,7 +14,7 @@ use bytes::Bytes;
 use kt_client::producer::Part;
 use kt_formats::check::Truth;
 use kt_formats::record::{Batch, BatchOptions, Compression, Record, RecordBatchBuilder, TimestampType};
-use kt_ops::records::{self, Selection, Times};
+use kt_records::{Selection, Times};
 
 use crate::accounting::ranges::Ranges;
 use crate::backup::FILE_MS;
@@ -407,7 +407,7 @@ impl PieceBuilder<'_> {
             return Ok(true);
         }
 
-        let matches = records::Record::of(&self.fetched.partition, record, |record| {
+        let matches = kt_records::Record::of(&self.fetched.partition, record, |record| {
             selection.evaluate(&record.received)
         });
         match matches {

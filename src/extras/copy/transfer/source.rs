@@ -19,7 +19,7 @@ use kt_client::props::Properties;
 use kt_formats::TopicPartition;
 use kt_formats::boxed;
 use kt_formats::record::{Batch, Record};
-use kt_ops::records::{self, Chunk, Gap, LeaderTimeouts, Partitions, Selection, Span};
+use kt_records::{Chunk, Gap, LeaderTimeouts, Partitions, Selection, Span};
 use uuid::Uuid;
 
 use crate::accounting::ranges::Ranges;
@@ -236,7 +236,7 @@ impl Cluster {
             let names = std::slice::from_ref(&topic.name);
             let partitions = Partitions::of_topics(&props, names, LeaderTimeouts::default()).await?;
 
-            let last = records::last::find(partitions, count, selection).await?;
+            let last = kt_records::last::find(partitions, count, selection).await?;
             if let Some(gap) = last.gaps.first() {
                 return Err(refused(format!("the last records cannot be found: {gap}")));
             }

@@ -5,7 +5,7 @@ mod scalars;
 use std::collections::{BTreeSet, HashMap};
 use std::ops::RangeInclusive;
 
-use kt_ops::records::path::{Part, Step};
+use kt_records::path::{Part, Step};
 use kt_schemas::blueprint::{Blueprint, Branch, Field, Form, FormId, List, Presence, Size, quoted};
 
 use crate::maker::{Maker, Slot};

@@ -2,7 +2,7 @@
 
 use std::ops::RangeInclusive;
 
-use kt_ops::records::path::{Part, Step};
+use kt_records::path::{Part, Step};
 use kt_schemas::blueprint::{Form, Numbers, ONE, Size, Spelling, Text, Time, digits_of, quoted};
 use kt_schemas::value;
 
@@ -241,7 +241,7 @@ fn literal(form: &Form, text: &str) -> Option<String> {
         Form::Time(kind) => push_time(
             &mut json,
             *kind,
-            kt_ops::time::parse_time(text, chrono::Utc::now()).ok()?,
+            kt_common::time::parse_time(text, chrono::Utc::now()).ok()?,
         ),
         Form::Object(_) | Form::List(_) | Form::Map { .. } => json = value::read_exact(text).ok()?.exact_text(),
         Form::Impossible(_) | Form::Null | Form::Text(_) | Form::Choice(_) => return None,

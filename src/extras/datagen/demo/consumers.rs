@@ -4,12 +4,13 @@ use std::collections::HashMap;
 use std::ops::ControlFlow;
 use std::time::Duration;
 
+use kt_changes::topics;
 use kt_client::admin::{Admin, IsolationLevel, OffsetAndMetadata, OffsetSpec};
 use kt_client::consumer::{Consumer, Event, GroupSettings, Settings, Topics};
 use kt_client::producer::{Options, Outgoing, Producer};
 use kt_client::props::Properties;
 use kt_formats::TopicPartition;
-use kt_ops::{storage, topics};
+use kt_records::storage;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 

@@ -1,7 +1,7 @@
 //! What to do about the findings, the most harmful first.
 
-use kt_ops::topics::description::Topic;
-use kt_ops::words::count;
+use kt_changes::topics::description::Topic;
+use kt_common::words::count;
 
 use super::partitioner::Partitioner;
 use super::report::{Analysis, bytes, percent};

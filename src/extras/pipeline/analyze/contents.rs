@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use kt_ops::records::path::Part;
-use kt_ops::records::{Chunk, Fit, Received, Selection};
+use kt_records::path::Part;
+use kt_records::{Chunk, Fit, Received, Selection};
 use serde::de::IgnoredAny;
 use uuid::Uuid;
 

@@ -4,7 +4,7 @@ use std::hash::BuildHasher;
 
 use foldhash::quality::FixedState;
 use foldhash::{HashMap, HashSet};
-use kt_ops::records::{Received, Selection};
+use kt_records::{Received, Selection};
 
 use super::report::{Analysis, HotKey};
 use crate::excerpt;

@@ -11,10 +11,10 @@ pub mod unused;
 use std::ops::ControlFlow;
 
 use hdrhistogram::Histogram;
+use kt_changes::topics::description::Topic;
 use kt_client::producer::partition_of;
 use kt_formats::record::Record;
-use kt_ops::records::{Chunk, Selection};
-use kt_ops::topics::description::Topic;
+use kt_records::{Chunk, Selection};
 pub use report::{Analysis, Percentiles};
 
 use self::batches::Batches;

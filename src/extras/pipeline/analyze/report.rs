@@ -1,6 +1,6 @@
 //! The result of an analysis. Its fields are those of `kt analyze -o json`, which docs/output.md explains.
 
-use kt_ops::words::{count, size};
+use kt_common::words::{count, size};
 use serde::Serialize;
 
 #[derive(Clone, Debug, Default, Serialize)]
@@ -113,7 +113,7 @@ impl Analysis {
             .filter(|_| self.undecodable_records.is_some())
         {
             let subject = format!("{}-{}", self.topic, used.part);
-            used.version = kt_ops::subjects::version_of(registry, &subject, &used.id).map(|found| found.version);
+            used.version = kt_records::subjects::version_of(registry, &subject, &used.id).map(|found| found.version);
         }
     }
 

@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::time::Duration;
 
+use kt_apply::state_topics;
 use kt_client::admin::{Admin, IsolationLevel, OffsetSpec};
+use kt_common::survey::{Survey as Cluster, Topic, of_topics};
+use kt_common::words::{count, size};
 use kt_formats::TopicPartition;
-use kt_ops::apply::state_topics;
-use kt_ops::survey::{Survey as Cluster, Topic, of_topics};
-use kt_ops::words::{count, size};
 use serde::Serialize;
 
 use crate::Result;

@@ -6,11 +6,10 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::ops::{ControlFlow, Range};
 use std::time::Duration;
 
+use kt_changes::writes::Limits;
 use kt_client::admin::{ConfigResource, DescribeConfigsOptions, ResourceType};
 use kt_formats::TopicPartition;
-use kt_ops::records::Received;
-use kt_ops::storage;
-use kt_ops::writes::Limits;
+use kt_records::{Received, storage};
 
 use super::headers::SOURCE;
 use crate::{Result, Source};

@@ -1,6 +1,6 @@
 //! What the headers of a dead letter say.
 
-use kt_ops::records::Received;
+use kt_records::Received;
 
 /// How often a record has been sent back.
 pub const ATTEMPTS: &str = "kt-resend-attempts";

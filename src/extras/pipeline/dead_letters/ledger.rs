@@ -12,8 +12,8 @@ use kt_client::admin::format_topic_id;
 use kt_client::producer::{OnRefusal, Outgoing, Producer};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
-use kt_ops::records::Received;
-use kt_ops::storage::{self, Extent};
+use kt_records::Received;
+use kt_records::storage::{self, Extent};
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
@@ -211,7 +211,7 @@ impl Ledger {
         let topic = storage::Topic {
             name: TOPIC.to_owned(),
             partitions: 1,
-            replication_factor: kt_ops::survey::metadata(&source.admin).await?.brokers.len().min(3) as i16,
+            replication_factor: kt_common::survey::metadata(&source.admin).await?.brokers.len().min(3) as i16,
             factor_key: "it, by creating the topic with cleanup.policy=compact".to_owned(),
             configs: vec![("cleanup.policy".to_owned(), "compact".to_owned())],
         };

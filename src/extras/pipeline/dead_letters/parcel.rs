@@ -3,7 +3,7 @@
 use kt_client::admin::format_topic_id;
 use kt_formats::TopicPartition;
 use kt_formats::record::{BatchOptions, Compression, RecordBatchBuilder};
-use kt_ops::records::Record;
+use kt_records::Record;
 use uuid::Uuid;
 
 use super::headers::{ATTEMPTS, Custom, SOURCE};

@@ -8,17 +8,17 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
+use kt_changes::operations;
+use kt_changes::plan::{Edit, Gate, Occasion, Resource, State};
+use kt_changes::writes::{self, Admission, WriteGate, Writer};
 use kt_client::admin::{IsolationLevel, OffsetSpec, parse_topic_id};
 use kt_client::net::metadata::is_other_topic;
 use kt_client::producer::{self, Identity, Options, Producer, ProducerId, Sequence};
+use kt_common::harm::Consent;
 use kt_formats::TopicPartition;
 use kt_formats::record::Compression;
 use kt_formats::wire::ErrorCode;
-use kt_ops::harm::Consent;
-use kt_ops::plan::{Edit, Gate, Occasion, Resource, State};
-use kt_ops::records::{Span, Times};
-use kt_ops::writes::{self, Admission, WriteGate, Writer};
-use kt_ops::{operations, storage};
+use kt_records::{Span, Times, storage};
 
 use super::Survey;
 use super::headers::SOURCE;
@@ -431,7 +431,7 @@ impl Run<'_> {
             HashMap::<_, _>::from_iter(entry.letters.iter().copied()),
             HashMap::new(),
         );
-        let mut keep = |record: &kt_ops::records::Record<'_>| {
+        let mut keep = |record: &kt_records::Record<'_>| {
             let id = LetterId::of(&record.received);
             letters.extend(
                 attempts

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use kt_client::producer::partition_of;
 use kt_formats::TopicPartition;
 use kt_formats::check::Truth;
-use kt_ops::records::{Received, Selection, SelectionError};
+use kt_records::{Received, Selection, SelectionError};
 use uuid::Uuid;
 
 use super::evidence::Evidence;
@@ -127,7 +127,7 @@ impl Sorter {
     pub async fn new(source: &Source, mut choice: Choice, ledger: Ledger) -> Result<Self> {
         choice.cause = choice.cause.map(|cause| cause.to_lowercase());
         let mut origins = HashMap::new();
-        for topic in kt_ops::identity::metadata(&source.admin, None).await?.topics {
+        for topic in kt_common::identity::metadata(&source.admin, None).await?.topics {
             if let Some(name) = topic.name.filter(|_| !topic.partitions.is_empty()) {
                 origins.insert(
                     name.to_string(),
@@ -195,7 +195,7 @@ impl Sorter {
             match selection.apply(r, &mut |_| passes = true) {
                 // Many are dead letters for just that reason.
                 Err(SelectionError::Undecodable(_)) => {
-                    passes = kt_ops::records::Filter::test_all(&selection.filters, r).map_err(crate::Error::Unread)?
+                    passes = kt_records::Filter::test_all(&selection.filters, r).map_err(crate::Error::Unread)?
                 }
                 other => other?,
             }

@@ -3,10 +3,10 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashMap};
 
-use kt_ops::harm::Harm;
-use kt_ops::records::{Filter, NothingJudged};
-use kt_ops::words::count;
-use kt_ops::writes::{Block, Outline};
+use kt_changes::writes::{Block, Outline};
+use kt_common::harm::Harm;
+use kt_common::words::count;
+use kt_records::{Filter, NothingJudged};
 use serde_json::{Value, json};
 
 use super::evidence::Evidence;
@@ -106,7 +106,7 @@ impl Survey {
         }
 
         let sorter = &mut self.sorter;
-        let mut ask = |record: &kt_ops::records::Record<'_>| {
+        let mut ask = |record: &kt_records::Record<'_>| {
             if let Some(told) = sorter.choose(&record.received)? {
                 sorter.ask_for_evidence(&record.received, &told);
             }
@@ -127,7 +127,7 @@ impl Survey {
         } else {
             Fate::Waiting
         };
-        let mut count = |r: &kt_ops::records::Received<'_>| {
+        let mut count = |r: &kt_records::Received<'_>| {
             let Some(mut told) = sorter.choose(r)? else {
                 return Ok(());
             };

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fmt;
 
-use kt_ops::records::{Received, Record};
+use kt_records::{Received, Record};
 
 use super::document::{self, Ignored};
 use super::tree::Tree;

@@ -3,8 +3,8 @@
 use std::str::FromStr;
 
 use indexmap::IndexMap;
-use kt_ops::records::path::{Part, Path, Step};
-use kt_ops::records::{Received, Record, json};
+use kt_records::path::{Part, Path, Step};
+use kt_records::{Received, Record, json};
 
 use super::tree::Tree;
 use crate::excerpt;

@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kt_ops::harm::{Harm, HarmId};
-use kt_ops::jq::NamedFields;
-use kt_ops::records::path::{Part, Path, Step};
-use kt_ops::records::{Filter, Received};
-use kt_ops::spelling::near_miss_of;
+use kt_common::harm::{Harm, HarmId};
+use kt_common::spelling::near_miss_of;
+use kt_records::jq::NamedFields;
+use kt_records::path::{Part, Path, Step};
+use kt_records::{Filter, Received};
 use serde_json::Value;
 
 /// The keys of a JSON object can be data, of which there is no end.

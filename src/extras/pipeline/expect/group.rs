@@ -5,14 +5,14 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use kt_client::admin::{Admin, Ahead, IsolationLevel, OffsetSpec};
+use kt_common::survey;
+use kt_common::visibility::Visibility;
+use kt_common::words::count;
 use kt_formats::TopicPartition;
 use kt_formats::check::Truth;
 use kt_formats::check::caught_up::{GroupFacts, PartitionFacts};
 use kt_formats::topic_name::TRANSACTION_STATE;
 use kt_formats::wire::ErrorCode;
-use kt_ops::survey;
-use kt_ops::visibility::Visibility;
-use kt_ops::words::count;
 use tokio::time::Instant;
 
 use super::{Compared, Evidence, Finding};

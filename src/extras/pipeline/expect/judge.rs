@@ -2,11 +2,11 @@
 
 use std::collections::HashMap;
 
+use kt_common::harm::Consent;
+use kt_common::words::count;
 use kt_formats::check::Truth;
-use kt_ops::harm::Consent;
-use kt_ops::records::path::Part;
-use kt_ops::records::{Filter, Fit, Received, Record, Selection, SelectionError, Unevaluable};
-use kt_ops::words::count;
+use kt_records::path::Part;
+use kt_records::{Filter, Fit, Received, Record, Selection, SelectionError, Unevaluable};
 
 use super::fields::FieldNames;
 use super::like::Like;

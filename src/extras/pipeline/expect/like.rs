@@ -7,8 +7,8 @@ use std::collections::hash_map::Entry;
 use std::collections::{HashMap, VecDeque};
 
 use indexmap::IndexMap;
+use kt_common::words::count;
 use kt_formats::check::Truth;
-use kt_ops::words::count;
 
 use super::document::{self, Ignored};
 use super::file::Expected;

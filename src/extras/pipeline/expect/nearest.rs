@@ -1,7 +1,7 @@
 //! The record that comes nearest to passing the filters.
 
 use kt_formats::check::Truth;
-use kt_ops::records::{Filter, Received, Record};
+use kt_records::{Filter, Received, Record};
 
 use super::tree::MISSING;
 use super::{Compared, Evidence, document};

@@ -3,8 +3,8 @@
 use std::fmt;
 
 use indexmap::IndexMap;
-use kt_ops::records::members::Members;
-use kt_ops::records::path::Step;
+use kt_records::members::Members;
+use kt_records::path::Step;
 use serde_json::value::RawValue;
 
 use super::Compared;

@@ -9,7 +9,7 @@ use kt_client::net::metadata::is_other_topic;
 use kt_client::props::Properties;
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
-use kt_ops::storage;
+use kt_records::storage;
 use tokio::time::Instant;
 
 use super::judge::{Judge, State};

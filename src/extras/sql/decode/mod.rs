@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 use datafusion::arrow::array::{Array, ArrayRef, AsArray, RecordBatch, RecordBatchOptions, TimestampMillisecondArray};
 use datafusion::arrow::datatypes::{SchemaRef, TimestampMillisecondType};
-use kt_ops::records::{Chunk, Received};
+use kt_records::{Chunk, Received};
 use kt_schemas::kind::Kind;
 
 use self::column::{Column, Values};

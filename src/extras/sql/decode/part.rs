@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use kt_ops::records::Received;
+use kt_records::Received;
 use kt_schemas::avro::Datum;
 use kt_schemas::framing::{KEY_HEADER, SchemaId, VALUE_HEADER};
 use kt_schemas::kind::Kind;

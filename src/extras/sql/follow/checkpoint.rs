@@ -10,7 +10,7 @@ use kt_client::admin::{IsolationLevel, OffsetAndMetadata, OffsetSpec};
 use kt_client::producer::{Destination, Outbox};
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
-use kt_ops::storage::{self, Extent};
+use kt_records::storage::{self, Extent};
 use kt_schemas::kind::Kind;
 use serde::{Deserialize, Serialize};
 

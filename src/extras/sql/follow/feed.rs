@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use kt_client::consumer::{Consumer, Event, TopicChange};
-use kt_ops::records::{Chunk, Partitions, Span};
+use kt_records::{Chunk, Partitions, Span};
 use uuid::Uuid;
 
 use crate::error::Result;

@@ -12,7 +12,7 @@ use kt_client::admin::{Admin, IsolationLevel, OffsetAndMetadata, OffsetSpec};
 use kt_client::net::metadata::is_other_topic;
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
-use kt_ops::storage;
+use kt_records::storage;
 use tokio::sync::watch;
 use uuid::Uuid;
 

@@ -10,6 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 use futures_util::future::{join_all, try_join_all};
+use kt_changes::writes::{Admission, WriteGate};
 use kt_client::admin::{Admin, OffsetAndMetadata};
 use kt_client::consumer::{Scope, WorkGroup};
 use kt_client::net::backoff::Backoff;
@@ -17,8 +18,7 @@ use kt_client::producer::{Destination, Identity, Options, Outbox, Producer};
 use kt_client::wording;
 use kt_formats::TopicPartition;
 use kt_formats::wire::ErrorCode;
-use kt_ops::records::{Chunk, Span};
-use kt_ops::writes::{Admission, WriteGate};
+use kt_records::{Chunk, Span};
 use parking_lot::Mutex;
 use tokio::sync::watch;
 

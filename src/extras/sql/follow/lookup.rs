@@ -12,7 +12,7 @@ use datafusion::logical_expr::{ExprSchemable, Join, JoinType, LogicalPlan};
 use datafusion::physical_plan::execute_stream;
 use futures_util::TryStreamExt;
 use kt_client::net::metadata::is_other_topic;
-use kt_ops::harm::{Consent, Harm, HarmId};
+use kt_common::harm::{Consent, Harm, HarmId};
 
 use super::feed::{Fed, Feed};
 use super::feeders::Feeder;

@@ -21,15 +21,15 @@ pub mod state;
 
 use std::sync::Arc;
 
-use self::mapping::{From, Mapping};
 use datafusion::common::tree_node::{TreeNode, TreeNodeRecursion};
 use datafusion::datasource::source_as_provider;
 use datafusion::execution::SessionState;
 use datafusion::logical_expr::{Expr, JoinType, LogicalPlan, TableScan, Volatility};
 use datafusion::optimizer::Optimizer;
-use kt_ops::harm::Consent;
+use kt_common::harm::Consent;
 
 use self::feeders::Feeder;
+use self::mapping::{From, Mapping};
 use self::pipeline::Pipeline;
 use crate::error::{Result, refuse};
 use crate::run::Run;

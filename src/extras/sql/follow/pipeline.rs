@@ -9,7 +9,7 @@ use datafusion::logical_expr::utils::split_conjunction;
 use datafusion::logical_expr::{Expr, FetchType, LogicalPlan, SkipType};
 use datafusion::physical_expr::PhysicalExpr;
 use kt_formats::TopicPartition;
-use kt_ops::records::Chunk;
+use kt_records::Chunk;
 
 use super::aggregate::Aggregate;
 use super::explode::Explode;

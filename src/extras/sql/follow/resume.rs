@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 use kt_client::admin::{IsolationLevel, OffsetAndMetadata, OffsetSpec};
 use kt_client::net::metadata::is_other_topic;
 use kt_formats::TopicPartition;
-use kt_ops::storage::{describe_new, offsets};
+use kt_records::storage::{describe_new, offsets};
 use uuid::Uuid;
 
 use super::job::Job;

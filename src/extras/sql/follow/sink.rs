@@ -2,9 +2,9 @@
 
 use datafusion::arrow::array::{Array, ArrayRef, AsArray, RecordBatch, new_null_array};
 use datafusion::arrow::datatypes::{DataType, Float64Type, Int32Type, Int64Type, TimestampMillisecondType};
+use kt_changes::writes::{Block, Outline};
 use kt_client::producer::{Destination, Outbox, Outgoing};
-use kt_ops::subjects;
-use kt_ops::writes::{Block, Outline};
+use kt_records::subjects;
 use kt_schemas::SchemaType;
 use kt_schemas::client::{ClientError, SchemaText};
 use kt_schemas::kind::Kind;

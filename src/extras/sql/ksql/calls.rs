@@ -194,7 +194,7 @@ impl Calls {
             let wrong = || {
                 Error::Other(format!(
                     "{upper} does not take {}",
-                    kt_ops::words::count(arguments.len(), "argument")
+                    kt_common::words::count(arguments.len(), "argument")
                 ))
             };
             return apply(meaning, &arguments)?.ok_or_else(wrong).map(Some);

@@ -9,7 +9,7 @@ use datafusion::error::Result;
 use datafusion::logical_expr::{
     ColumnarValue, ScalarFunctionArgs, ScalarUDF, ScalarUDFImpl, Signature, Volatility, create_udf,
 };
-use kt_ops::records::members::Members;
+use kt_records::members::Members;
 use serde_json::value::RawValue;
 
 use crate::encode::{self, Bytes};

@@ -9,8 +9,8 @@ use datafusion::common::Column;
 use datafusion::logical_expr::dml::CopyTo;
 use datafusion::logical_expr::{ColumnarValue, Expr, LogicalPlan, LogicalPlanBuilder, Volatility, cast, create_udf};
 use futures_util::TryStreamExt;
-use kt_ops::spreadsheet::csv_cell;
-use kt_ops::words::count;
+use kt_common::spreadsheet::csv_cell;
+use kt_common::words::count;
 
 use super::{Answer, Session};
 use crate::error::{Error, Result};

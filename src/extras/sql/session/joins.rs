@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use kt_ops::harm::{Harm, HarmId};
+use kt_common::harm::{Harm, HarmId};
 
 use super::Session;
 use crate::error::Result;

@@ -20,10 +20,11 @@ use datafusion::logical_expr::LogicalPlan;
 use datafusion::prelude::{SessionConfig, SessionContext};
 use indexmap::IndexMap;
 use kt_client::props::Properties;
+use kt_common::harm::Consent;
 use kt_formats::boxed;
-use kt_ops::harm::Consent;
-use kt_ops::records::Decoder;
+use kt_records::Decoder;
 
+pub use self::write::Writing;
 use crate::cluster::Cluster;
 use crate::error::{Error, Result, refuse};
 use crate::follow::jobs::Jobs;
@@ -35,8 +36,6 @@ use crate::syntax::query::{Query, WindowKind};
 use crate::syntax::{Parsed, Statement};
 use crate::topic::layout::Layout;
 use crate::types::UTC;
-
-pub use self::write::Writing;
 
 #[derive(Clone)]
 pub struct Options {

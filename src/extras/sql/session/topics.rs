@@ -1,10 +1,10 @@
 //! The topics that statements create.
 
+use kt_changes::writes::{Limits, WriteGate, Writer};
 use kt_client::admin::{ConfigEntry, ConfigResource, ConfigSource, DescribeConfigsOptions, ResourceType};
-use kt_ops::command::Command;
-use kt_ops::harm::{Harm, HarmId};
-use kt_ops::storage::{Topic, describe_new};
-use kt_ops::writes::{Limits, WriteGate, Writer};
+use kt_common::command::Command;
+use kt_common::harm::{Harm, HarmId};
+use kt_records::storage::{Topic, describe_new};
 
 use super::{Session, Writing};
 use crate::error::{Error, Result, refuse};

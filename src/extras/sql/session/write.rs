@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use datafusion::logical_expr::LogicalPlan;
 use futures_util::TryStreamExt;
+use kt_changes::writes::{Block, Writer};
 use kt_client::producer;
-use kt_ops::words::count;
-use kt_ops::writes::{Block, Writer};
+use kt_common::words::count;
 use kt_schemas::kind::Kind;
 
 use super::{Answer, Session};

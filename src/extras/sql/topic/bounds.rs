@@ -4,7 +4,7 @@
 use datafusion::arrow::datatypes::{DataType, TimeUnit};
 use datafusion::common::ScalarValue;
 use datafusion::logical_expr::{BinaryExpr, Expr, Operator};
-use kt_ops::records::Span;
+use kt_records::Span;
 
 use super::TopicTable;
 use super::layout::Source;

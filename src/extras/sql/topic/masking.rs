@@ -1,6 +1,6 @@
 //! How a session's mask changes a topic's columns. Masked fields become text, and all others keep their types.
 
-use kt_ops::records::path::Part;
+use kt_records::path::Part;
 use kt_schemas::kind::Kind;
 
 use super::layout::Source;

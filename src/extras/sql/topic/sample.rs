@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use indexmap::{IndexMap, IndexSet};
 use jiter::Peek;
-use kt_ops::records::{Partitions, Reader, Received, Span};
+use kt_records::{Partitions, Reader, Received, Span};
 use kt_schemas::client::ClientError;
 use kt_schemas::framing::{SchemaId, read_indexes};
 use kt_schemas::kind::Kind;

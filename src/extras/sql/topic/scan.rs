@@ -17,9 +17,9 @@ use datafusion::physical_plan::{
     DisplayAs, DisplayFormatType, ExecutionPlan, Partitioning, PlanProperties, StatisticsArgs,
 };
 use futures_util::{StreamExt, TryStreamExt, stream};
-use kt_ops::records::open_transactions::Hidden;
-use kt_ops::records::{Chunk, Event, Partitions, Reader, Span, Times};
-use kt_ops::words::count;
+use kt_common::words::count;
+use kt_records::open_transactions::Hidden;
+use kt_records::{Chunk, Event, Partitions, Reader, Span, Times};
 
 use super::windows::Windowing;
 use crate::cluster::blocking;

@@ -525,7 +525,7 @@ async fn names(values: Values, target: &Target) -> Option<Vec<String>> {
             let cluster = admin.describe_cluster(DescribeClusterOptions::default()).await.ok()?;
             cluster.nodes.iter().map(|node| node.id.to_string()).collect()
         }
-        Values::Users => kt_ops::plan::scram::all_credentials(&admin)
+        Values::Users => kt_changes::plan::scram::all_credentials(&admin)
             .await
             .ok()?
             .into_keys()

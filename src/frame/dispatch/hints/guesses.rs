@@ -2,7 +2,7 @@
 //! kafkactl, kaf, kubectl, kcat or Confluent's CLI.
 
 use clap::error::ErrorKind;
-use kt_ops::words::shell_word;
+use kt_common::words::shell_word;
 
 use super::foreign_commands::rephrase;
 use super::foreign_options;

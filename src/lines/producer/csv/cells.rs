@@ -2,7 +2,7 @@
 
 use std::io::Write;
 
-use kt_ops::records::json::{put_compact, put_string};
+use kt_records::json::{put_compact, put_string};
 use serde::de::IgnoredAny;
 
 use super::times::{self, Time};

@@ -1,7 +1,7 @@
 //! The first row of CSV, which names the columns, and the JSON of each row after it.
 
 use kt_formats::text::is_invisible;
-use kt_ops::records::json::put_string;
+use kt_records::json::put_string;
 
 use super::cells::{CellType, EmptyCell, may_group_thousands};
 use super::{Csv, CsvError, KEY_END};
@@ -42,7 +42,7 @@ pub(super) fn looks_like_data(name: &str) -> bool {
 
     // Statistics often have a column for each year.
     let is_year = name.parse::<u16>().is_ok_and(|year| (1900..2100).contains(&year));
-    (is_number && !is_year) || is_address || kt_ops::time::parse_instant(name).is_some()
+    (is_number && !is_year) || is_address || kt_common::time::parse_instant(name).is_some()
 }
 
 impl Column {

@@ -1,7 +1,7 @@
 //! Reads a number in a column whose field is a date or a timestamp. As on the command line, its length says what it is.
 
 use chrono::{DateTime, NaiveDate, SecondsFormat, Utc};
-use kt_ops::time::parse_time;
+use kt_common::time::parse_time;
 
 const SECONDS_DIGITS: usize = 10;
 const NANOS_DIGITS: usize = 9;

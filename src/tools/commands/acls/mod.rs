@@ -12,6 +12,9 @@ mod selection;
 use std::collections::BTreeSet;
 
 use indexmap::IndexSet;
+pub(crate) use kt_changes::acls::rules;
+use kt_changes::acls::{self, AddRules, Removal, RemoveRules, describe, entry_in_words, resource_in_words};
+use kt_changes::plan;
 use kt_client::admin::{AclBinding, Admin, Items, Principal, ResourcePattern};
 use kt_client::wording::brief;
 use kt_formats::boxed;
@@ -22,13 +25,10 @@ use kt_frame::ui::{Format, count};
 use kt_frame::{CliResult, Ui};
 use kt_java::hash::hash_map_order;
 use kt_java::output::Older;
-use kt_ops::acls::{self, AddRules, Removal, RemoveRules, describe, entry_in_words, resource_in_words};
-use kt_ops::plan;
 use render::{Changed, entry_lines};
 use rules::{Entries, Rules};
 
 use crate::front::{attend, print_warning};
-pub(crate) use kt_ops::acls::rules;
 
 pub(crate) static NOUN: Noun = Noun {
     name: "acls",

@@ -1,10 +1,10 @@
 //! Runs the removal of all ACLs of a principal.
 
+pub(crate) use kt_changes::acls::RemoveOfPrincipals;
 use kt_client::admin::{AclBinding, AclResourceType, Admin};
 use kt_frame::cluster::Session;
 use kt_frame::ui::{Format, count};
 use kt_frame::{CliResult, Ui};
-pub(crate) use kt_ops::acls::RemoveOfPrincipals;
 
 use super::{execute_removal, render};
 use crate::front::attend;

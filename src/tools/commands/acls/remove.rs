@@ -1,12 +1,12 @@
 //! `kt acls remove`
 
 use clap::ArgGroup;
+use kt_changes::acls::RemoveRules;
+use kt_changes::plan::{Occasion, Plan};
 use kt_client::admin::{AclOperation, Admin, Principal};
 use kt_frame::cluster::Session;
 use kt_frame::definition::{Command, Verb};
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::acls::RemoveRules;
-use kt_ops::plan::{Occasion, Plan};
 
 use super::principals::{self, RemoveOfPrincipals};
 use super::render;
@@ -158,7 +158,7 @@ pub(super) async fn review(
     ui: &mut Ui,
     session: &Session,
     admin: &Admin,
-    removals: &[kt_ops::acls::Removal],
+    removals: &[kt_changes::acls::Removal],
     is_forced: bool,
 ) -> CliResult {
     if removals.is_empty() || ui.has_yes() || session.is_dry_run() {

@@ -1,12 +1,12 @@
 //! ACLs as Kafka's text, as rows, and in plain words.
 
+use kt_changes::rows;
 use kt_client::ApiError;
 use kt_client::admin::{AccessControlEntry, AclBinding, ResourcePattern};
 use kt_frame::ui::Format;
 use kt_frame::ui::table::{self, Column, Shape, Sheet, values};
 use kt_frame::{CliError, CliResult, Ui};
 use kt_java::output::Older;
-use kt_ops::rows;
 
 use super::rules::Rules;
 

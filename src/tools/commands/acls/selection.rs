@@ -3,14 +3,14 @@
 //! Kafka's script passes over an option that does not fit the others, and then adds or removes more than was asked.
 //! Here, such an option is an error.
 
+use kt_changes::acls::changes::supported_operations;
+use kt_changes::acls::{resource_in_words, type_in_words};
 use kt_client::admin::{AclOperation, AclResourceType, PatternType, Principal};
 use kt_client::topic_name;
 use kt_frame::args::kind::OptionKind;
 use kt_frame::args::names;
 use kt_frame::{CliError, CliResult, Ui};
 use kt_java::lang::trim;
-use kt_ops::acls::changes::supported_operations;
-use kt_ops::acls::{resource_in_words, type_in_words};
 
 use super::rules::{self, Clients, InvalidSelection, Resources, Roles, Rules, Selection};
 

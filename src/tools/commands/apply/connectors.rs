@@ -2,6 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use kt_apply::Fault;
+use kt_apply::connect::{Step, TargetState, drift};
+use kt_apply::desired_state::DesiredState;
+use kt_changes::plan::Edit;
 use kt_client::admin::Admin;
 use kt_frame::args::names;
 use kt_frame::cluster::Choice;
@@ -9,10 +13,6 @@ use kt_frame::cluster::Session;
 use kt_frame::cluster::workers::Connect;
 use kt_frame::cluster::workers::Running;
 use kt_frame::{CliResult, Ui};
-use kt_ops::apply::Fault;
-use kt_ops::apply::desired_state::DesiredState;
-use kt_ops::connect::{Step, TargetState, drift};
-use kt_ops::plan::Edit;
 
 #[derive(Debug, clap::Args)]
 pub struct ConnectorArgs {

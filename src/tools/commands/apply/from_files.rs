@@ -1,13 +1,13 @@
 //! Finds what it takes to make a cluster match the files.
 
+use kt_apply::desired_state::{DesiredState, Kind};
+use kt_apply::drift::{self, Drift};
+use kt_apply::guards::{self, Guards};
+use kt_apply::work::Work;
 use kt_client::admin::Admin;
 use kt_frame::args::names;
 use kt_frame::cluster::{Access, Choice, Session, Source};
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::apply::desired_state::{DesiredState, Kind};
-use kt_ops::apply::drift::{self, Drift};
-use kt_ops::apply::guards::{self, Guards};
-use kt_ops::apply::work::Work;
 
 use super::connectors::Connectors;
 use super::proposal::Proposal;

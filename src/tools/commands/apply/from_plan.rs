@@ -3,15 +3,15 @@
 use std::collections::HashMap;
 use std::path::Path;
 
+use kt_apply::connect;
+use kt_apply::desired_state::DesiredState;
+use kt_apply::saved::{SavedPlan, Sources, needs_secret};
+use kt_apply::work::Work;
+use kt_changes::plan::{Edit, Resource, losses};
 use kt_frame::cluster::Access;
 use kt_frame::cluster::Session;
 use kt_frame::ui::edits;
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::apply::desired_state::DesiredState;
-use kt_ops::apply::saved::{SavedPlan, Sources, needs_secret};
-use kt_ops::apply::work::Work;
-use kt_ops::connect;
-use kt_ops::plan::{Edit, Resource, losses};
 
 use super::connectors::Connectors;
 use super::proposal::Proposal;

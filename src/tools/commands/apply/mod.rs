@@ -10,6 +10,12 @@ pub(super) mod scope;
 
 use std::path::PathBuf;
 
+use connectors::ConnectorArgs;
+use kt_apply::Fault;
+use kt_apply::desired_state::DesiredState;
+use kt_apply::files::{self, Reading};
+use kt_apply::saved::Sources;
+use kt_changes::reassign::mover::Pace;
 use kt_frame::args::kind::OptionKind;
 use kt_frame::args::output;
 use kt_frame::args::tool::Purpose;
@@ -17,16 +23,10 @@ use kt_frame::cluster::Session;
 use kt_frame::definition::{Command, Effect, Verb};
 use kt_frame::ui::{count, edits};
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::apply::Fault;
-use kt_ops::apply::desired_state::DesiredState;
-use kt_ops::apply::files::{self, Reading};
-use kt_ops::apply::saved::Sources;
-use kt_ops::reassign::mover::Pace;
-
-use crate::reassign_partitions::moving;
-use connectors::ConnectorArgs;
 use proposal::Proposal;
 use scope::ScopeArgs;
+
+use crate::reassign_partitions::moving;
 
 pub(crate) static COMMAND: Command = Command {
     name: "apply",

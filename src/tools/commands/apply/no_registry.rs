@@ -1,11 +1,11 @@
 //! Stands in for `registry` in a build without the feature `schemas`.
 
+use kt_apply::Fault;
+use kt_apply::desired_state::DesiredState;
+use kt_changes::plan::{Edit, Gate, Outcome};
 use kt_client::props::Properties;
+use kt_common::Names;
 use kt_frame::{CliError, CliResult};
-use kt_ops::Names;
-use kt_ops::apply::Fault;
-use kt_ops::apply::desired_state::DesiredState;
-use kt_ops::plan::{Edit, Gate, Outcome};
 use serde_json::Value;
 
 #[derive(Debug)]

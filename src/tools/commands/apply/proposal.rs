@@ -3,6 +3,15 @@
 use std::path::PathBuf;
 
 use anyhow::Context as _;
+use kt_apply::connect::Step;
+use kt_apply::desired_state::DesiredState;
+use kt_apply::saved::{SavedPlan, Sources};
+use kt_apply::stages::{self, Stage};
+use kt_apply::work::Work;
+use kt_changes::plan::losses::{self, Loss};
+use kt_changes::plan::{Edit, Gate, Occasion, Outcome, harms, has_failed, stale};
+use kt_changes::reassign::course::Course;
+use kt_changes::reassign::mover::Pace;
 use kt_client::admin::Admin;
 use kt_frame::args::output;
 use kt_frame::cluster::{Access, Choice, Session};
@@ -10,17 +19,6 @@ use kt_frame::process::files::write_atomically;
 use kt_frame::process::shutdown;
 use kt_frame::ui::{count, edits};
 use kt_frame::{CliResult, Ui};
-use kt_ops::apply;
-use kt_ops::apply::desired_state::DesiredState;
-use kt_ops::apply::saved::{SavedPlan, Sources};
-use kt_ops::apply::stages::{self, Stage};
-use kt_ops::apply::work::Work;
-use kt_ops::connect::Step;
-use kt_ops::plan::has_failed;
-use kt_ops::plan::losses::{self, Loss};
-use kt_ops::plan::{Edit, Gate, Occasion, Outcome, harms, stale};
-use kt_ops::reassign::course::Course;
-use kt_ops::reassign::mover::Pace;
 
 use super::connectors::Connectors;
 use super::registry::Schemas;
@@ -101,7 +99,7 @@ impl Proposal {
                 consent.permit(harm)?;
             }
         }
-        Ok(apply::harms::check(admin, &edits, &args.keep_config, consent).await?)
+        Ok(kt_apply::harms::check(admin, &edits, &args.keep_config, consent).await?)
     }
 
     /// Writes the same plan to each path.

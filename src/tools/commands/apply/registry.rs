@@ -1,14 +1,14 @@
 //! The part of `kt apply` and `kt export` that needs a schema registry.
 
+use kt_apply::Fault;
+use kt_apply::desired_state::DesiredState;
+use kt_apply::schemas::{self, Step};
+use kt_changes::plan::{Edit, Gate, Outcome};
 use kt_client::ApiError;
 use kt_client::props::Properties;
+use kt_common::Names;
 use kt_frame::records::registry::{self, URL};
 use kt_frame::{CliError, CliResult};
-use kt_ops::Names;
-use kt_ops::apply::Fault;
-use kt_ops::apply::desired_state::DesiredState;
-use kt_ops::apply::schemas::{self, Step};
-use kt_ops::plan::{Edit, Gate, Outcome};
 use kt_schemas::client::{Client, ClientError};
 use serde_json::Value;
 

@@ -1,9 +1,9 @@
 //! The options that say which topics, users and subjects are meant.
 
+use kt_apply::Scope;
+use kt_apply::desired_state::Kind;
 use kt_frame::CliResult;
 use kt_frame::args::names;
-use kt_ops::apply::Scope;
-use kt_ops::apply::desired_state::Kind;
 
 #[derive(Debug, clap::Args)]
 #[group(id = "scope", multiple = true)]

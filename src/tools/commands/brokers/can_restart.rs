@@ -11,14 +11,14 @@ use kt_formats::{Backoff, TopicPartition};
 use kt_frame::args::names::matching as names;
 use kt_frame::cluster::{Access, Session, connect_deadline};
 use kt_frame::definition::{Command, Verb};
+use kt_frame::ui::changes;
 use kt_frame::ui::edits;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::restart::{self, Assessment, Obstacle, Outage};
+use kt_health::restart::{self, Assessment, Obstacle, Outage};
 use serde_json::{Value, json};
 
 use super::ids::{BrokerArgs, IDS};
-use kt_frame::ui::changes;
 
 pub(super) static COMMAND: Command = Command {
     name: "brokers can-restart",

@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 
 use clap::ArgGroup;
 use kt_client::admin::Admin;
+use kt_common::liveness;
 use kt_frame::cluster::{Access, Session};
 use kt_frame::definition::{Command, Verb};
 use kt_frame::ui::table::{self, Column, Shape, Sheet};
 use kt_frame::{CliResult, Ui};
-use kt_ops::liveness;
 use serde_json::{Value, json};
 
 use super::ids::{BrokerArgs, IDS};

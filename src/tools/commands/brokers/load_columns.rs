@@ -2,14 +2,14 @@
 
 use kt_client::admin::Admin;
 use kt_client::props::Properties;
+use kt_common::words::size;
 use kt_formats::boxed;
 use kt_formats::printable;
 use kt_frame::cluster::connect_deadline;
 use kt_frame::ui::Format;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliResult, Ui};
-use kt_ops::broker_load::{self, Load};
-use kt_ops::words::size;
+use kt_health::broker_load::{self, Load};
 use serde_json::{Value, json};
 
 pub static LOAD: Shape = Shape {

@@ -4,7 +4,9 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use clap::ArgGroup;
+use kt_changes::plan::Gate;
 use kt_client::admin::Admin;
+use kt_common::words::count;
 use kt_formats::Backoff;
 use kt_formats::check::Truth;
 use kt_frame::args::argv::quote_without_secrets;
@@ -12,17 +14,15 @@ use kt_frame::args::time::short_duration;
 use kt_frame::cluster::{Session, connect_deadline};
 use kt_frame::definition::{Command, Effect, Verb};
 use kt_frame::process::{shutdown, system};
+use kt_frame::ui::changes;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::plan::Gate;
-use kt_ops::restart::roll::{self, Node, Return, Witness};
-use kt_ops::restart::{self, Assessment, Ignored};
-use kt_ops::words::count;
+use kt_health::restart::roll::{self, Node, Return, Witness};
+use kt_health::restart::{self, Assessment, Ignored};
 use serde_json::{Value, json};
 
 use super::can_restart::{self, IgnoredArgs};
 use super::ids::{BrokerArgs, IDS};
-use kt_frame::ui::changes;
 
 pub(super) static COMMAND: Command = Command {
     name: "brokers roll",

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use kt_client::admin::Admin;
+use kt_common::identity;
 use kt_frame::ui::table::{self, Column};
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::identity;
 use serde_json::{Value, json};
 
 pub(super) const ID: Column = table::number("id", "id of the broker");

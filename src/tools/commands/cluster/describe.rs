@@ -1,15 +1,14 @@
 //! `kt cluster describe`
 
 use kt_client::admin::{Admin, NodeInfo};
+use kt_common::survey;
 use kt_formats::wire::ErrorCode;
 use kt_frame::cluster::{Access, Session};
 use kt_frame::definition::{Command, Verb};
+use kt_frame::ui::changes;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliResult, Ui};
-use kt_ops::survey;
 use serde_json::json;
-
-use kt_frame::ui::changes;
 
 pub(super) static COMMAND: Command = Command {
     name: "cluster describe",

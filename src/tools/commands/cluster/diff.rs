@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use clap::ArgGroup;
 use kt_client::wording::brief;
+use kt_common::words::count;
 use kt_formats::check::Truth;
 use kt_frame::args::{names, opts};
 use kt_frame::cluster::{Access, Choice, ConnectionOptions, Session};
@@ -11,8 +12,7 @@ use kt_frame::definition::{Command, Verb};
 use kt_frame::ui::edits;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Dialect, Opt, Ui};
-use kt_ops::diff::{self, Cluster, Comparison, Setting, Subject, Topics};
-use kt_ops::words::count;
+use kt_health::diff::{self, Cluster, Comparison, Setting, Subject, Topics};
 use serde_json::{Value, json};
 
 pub(super) static COMMAND: Command = Command {

@@ -6,10 +6,10 @@ use std::fs;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
+use kt_common::words::shell_word;
 use kt_frame::args::argv::SCRIPT_OPTION;
 use kt_frame::process::system;
 use kt_java::output::{self, Release};
-use kt_ops::words::shell_word;
 
 /// Git Bash finds `.sh.exe` by `.sh`, and `.bat` is what Kafka has in `bin\windows`.
 const ENDINGS: &[&str] = if cfg!(windows) {

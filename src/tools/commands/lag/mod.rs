@@ -5,6 +5,7 @@ mod screen;
 use std::time::Duration;
 
 use kt_client::wording::brief;
+use kt_common::visibility::Visibility;
 use kt_formats::check::Truth;
 use kt_frame::args::kind::OptionKind;
 use kt_frame::args::lag::{PolicyArgs, parse_interval};
@@ -14,9 +15,8 @@ use kt_frame::definition::{Command, Effect, Verb};
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::ui::{Format, live};
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::findings::Sampling;
-use kt_ops::lag::{self, Group, Report, Tracker};
-use kt_ops::visibility::Visibility;
+use kt_health::findings::Sampling;
+use kt_health::lag::{self, Group, Report, Tracker};
 
 use crate::front::expand_groups;
 

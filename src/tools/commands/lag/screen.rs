@@ -3,10 +3,10 @@
 use std::collections::{HashMap, VecDeque};
 
 use kt_client::{ApiError, wording};
+use kt_common::time::rough_duration;
 use kt_formats::printable;
 use kt_frame::ui::live::Rounds;
-use kt_ops::lag::{Group, Report, Verdict};
-use kt_ops::time::rough_duration;
+use kt_health::lag::{Group, Report, Verdict};
 use ratatui::layout::Constraint::{Fill, Length};
 use ratatui::style::{Color, Style};
 use ratatui::symbols::bar;

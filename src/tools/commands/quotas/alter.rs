@@ -1,15 +1,15 @@
 //! `kt quotas alter`
 
 use clap::ArgGroup;
+use kt_changes::plan::Plans;
 use kt_client::admin::QuotaAlteration;
 use kt_frame::args::units;
 use kt_frame::cluster::Session;
 use kt_frame::definition::{Command, Verb};
+use kt_frame::ui::changes;
 use kt_frame::{CliResult, Ui};
-use kt_ops::plan::Plans;
 
 use super::entity::{ENTITY, EntityArgs};
-use kt_frame::ui::changes;
 
 pub(super) static COMMAND: Command = Command {
     name: "quotas alter",

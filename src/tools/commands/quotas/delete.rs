@@ -1,16 +1,16 @@
 //! `kt quotas delete`
 
 use clap::ArgGroup;
+use kt_changes::plan::Plans;
+use kt_changes::plan::quotas::{all_quotas, sorted};
 use kt_client::admin::{QuotaAlteration, QuotaEntity};
 use kt_frame::args::names;
 use kt_frame::cluster::Session;
 use kt_frame::definition::{Command, Verb};
+use kt_frame::ui::changes;
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::plan::Plans;
-use kt_ops::plan::quotas::{all_quotas, sorted};
 
 use super::entity::{ENTITY, EntityArgs};
-use kt_frame::ui::changes;
 
 pub(super) static COMMAND: Command = Command {
     name: "quotas delete",

@@ -1,12 +1,12 @@
 //! `kt quotas list`
 
 use clap::ArgGroup;
+use kt_changes::plan::quotas::all_quotas;
 use kt_client::admin::QuotaEntity;
 use kt_frame::cluster::{Access, Session};
 use kt_frame::definition::{Command, Verb};
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliResult, Ui};
-use kt_ops::plan::quotas::all_quotas;
 use serde_json::{Value, json};
 
 use super::entity::{DEFAULT, ENTITY, EntityArgs};

@@ -1,11 +1,11 @@
 //! Changes of a schema registry, which pass the journal or a dry run like those of a cluster.
 
+use kt_apply::schemas::registration;
+use kt_changes::plan::{Edit, Resource, State};
+use kt_common::origin::Origin;
 use kt_frame::cluster::Session;
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::apply::schemas::registration;
-use kt_ops::origin::Origin;
-use kt_ops::plan::{Edit, Resource, State};
-use kt_ops::subjects;
+use kt_records::subjects;
 use kt_schemas::client::{Client, ClientError, SchemaText, Setting};
 
 /// In a dry run, the answer is the default.

@@ -9,7 +9,7 @@ use kt_frame::ui::terminal::shell_word;
 use kt_frame::{CliError, CliResult, Ui};
 use kt_lines::format::proto::{self, Imports};
 use kt_lines::format::{SchemaFile, schema_file};
-use kt_ops::subjects;
+use kt_records::subjects;
 use kt_schemas::client::{Client, Setting, incompatibility};
 use kt_schemas::protobuf::{Sources, is_descriptor};
 use kt_schemas::registry::Level;

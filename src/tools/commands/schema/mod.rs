@@ -15,7 +15,7 @@ use kt_frame::definition::{self, Effect, Runtime, Subcommand, Verb};
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliResult, Ui};
 use kt_lines::format::proto;
-use kt_ops::subjects;
+use kt_records::subjects;
 use kt_schemas::SchemaType;
 use kt_schemas::client::{Client, SchemaText, Setting};
 use kt_schemas::framing::SchemaId;

@@ -6,6 +6,7 @@ mod screen;
 use std::sync::Arc;
 use std::time::Duration;
 
+use kt_common::liveness;
 use kt_formats::check::Truth;
 use kt_frame::args::kind::OptionKind;
 use kt_frame::args::names::matching as names;
@@ -16,10 +17,8 @@ use kt_frame::cluster::{Access, Session, connect_deadline};
 use kt_frame::definition::{Command, Effect, Verb};
 use kt_frame::ui::{Format, edits, live};
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::findings::{self, Id, Ignored, Snapshot};
-use kt_ops::liveness;
-use kt_ops::status::{self, Status};
-
+use kt_health::findings::{self, Id, Ignored, Snapshot};
+use kt_health::status::{self, Status};
 pub use report::STATUS;
 
 const SCREEN_TIMEOUT: Duration = Duration::from_secs(10);

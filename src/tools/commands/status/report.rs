@@ -4,16 +4,16 @@ use std::io::{self, Write};
 
 use kt_client::admin::GroupState;
 use kt_client::wording::{self, brief};
+use kt_common::time::rough_duration;
 use kt_formats::check::Truth;
 use kt_formats::printable;
 use kt_frame::ui::table::{self, Shape};
 use kt_frame::ui::{Format, count};
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::findings::StatusFinding;
-use kt_ops::lag::Group;
-use kt_ops::status::Status;
-use kt_ops::status::report::{as_json_with, connectors, disk_text, is_healthy, problems_among, unchecked};
-use kt_ops::time::rough_duration;
+use kt_health::findings::StatusFinding;
+use kt_health::lag::Group;
+use kt_health::status::Status;
+use kt_health::status::report::{as_json_with, connectors, disk_text, is_healthy, problems_among, unchecked};
 
 /// How many groups, disks and topics the text shows.
 const MAX_ITEMS: usize = 5;
@@ -72,7 +72,7 @@ pub fn write_text(out: &mut dyn Write, s: &Status, findings: &[StatusFinding]) -
         Truth::No => {}
     }
     if !findings.iter().any(StatusFinding::is_problem) {
-        for check in kt_ops::status::report::skipped_checks(s) {
+        for check in kt_health::status::report::skipped_checks(s) {
             writeln!(out, "  not checked: {check}")?;
         }
         for option in &s.evidence.ignore_options {

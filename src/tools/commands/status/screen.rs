@@ -3,8 +3,8 @@
 use kt_client::{ApiError, wording};
 use kt_formats::printable;
 use kt_frame::ui::live::Rounds;
-use kt_ops::findings::StatusFinding;
-use kt_ops::status::Status;
+use kt_health::findings::StatusFinding;
+use kt_health::status::Status;
 use ratatui::style::{Color, Style};
 use ratatui::text::Line;
 use ratatui::widgets::{Block, Paragraph, Widget, Wrap};

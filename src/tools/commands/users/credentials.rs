@@ -2,15 +2,13 @@
 
 use std::io::{self, IsTerminal};
 
+use kt_changes::plan::scram::{AlterCredentials, all_credentials};
+use kt_changes::plan::{Occasion, Plans};
 use kt_client::admin::{ScramAlteration, ScramMechanism};
+use kt_common::words::shell_word;
 use kt_frame::cluster::Session;
-use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::plan::Occasion;
-use kt_ops::plan::Plans;
-use kt_ops::plan::scram::{AlterCredentials, all_credentials};
-use kt_ops::words::shell_word;
-
 use kt_frame::ui::changes;
+use kt_frame::{CliError, CliResult, Ui};
 
 /// Kafka's default.
 const ITERATIONS: i32 = 4096;

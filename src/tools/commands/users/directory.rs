@@ -2,16 +2,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kt_changes::plan::quotas::all_quotas;
+use kt_changes::plan::scram::all_credentials;
+use kt_changes::rows;
 use kt_client::ApiError;
 use kt_client::admin::{AclBinding, Admin, QuotaEntity, ScramMechanism};
+use kt_common::visibility::all_acls;
 use kt_formats::wire::ErrorCode;
 use kt_frame::ui::table::{self, Column, Shape, Sheet};
 use kt_frame::ui::{Format, edits};
 use kt_frame::{CliResult, Ui};
-use kt_ops::plan::quotas::all_quotas;
-use kt_ops::plan::scram::all_credentials;
-use kt_ops::rows;
-use kt_ops::visibility::all_acls;
 use serde_json::{Value, json};
 
 use crate::commands::acls::render::ACLS;

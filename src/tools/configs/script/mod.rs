@@ -2,16 +2,16 @@
 
 mod options;
 
+use kt_changes::plan::Occasion;
 use kt_client::admin::Admin;
 use kt_frame::args::configs::entity::Entity;
 use kt_frame::args::tool::{Line, Purpose};
 use kt_frame::cluster::{Access, Session, Target, log_client_error};
 use kt_frame::{CliError, CliResult, Parsed, Tool, Ui, runs};
-use kt_ops::plan::Occasion;
+use options::opt;
 
 use super::alter::{self, AlterEntities};
 use super::describe::{self, DescribeEntities};
-use options::opt;
 
 pub static TOOL: Tool = Tool {
     script: "kafka-configs",

@@ -2,9 +2,9 @@
 
 use kt_frame::CliError;
 use kt_frame::ui::count;
-use kt_ops::records::latest::{self, Query, Values};
-use kt_ops::records::open_transactions::Hidden;
-use kt_ops::records::{OwnedRecord, Range, Sink, Taken, Times, Topics};
+use kt_records::latest::{self, Query, Values};
+use kt_records::open_transactions::Hidden;
+use kt_records::{OwnedRecord, Range, Sink, Taken, Times, Topics};
 
 use super::{End, Session, end_spans_at, failed};
 

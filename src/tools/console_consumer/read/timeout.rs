@@ -10,7 +10,7 @@ use kt_client::consumer::Consumer;
 use kt_client::wording;
 use kt_formats::TopicPartition;
 use kt_frame::{CliError, Ui};
-use kt_ops::records::Gap;
+use kt_records::Gap;
 use tokio::time::Instant;
 
 use super::{End, Session, TERMINATING, log_exception};

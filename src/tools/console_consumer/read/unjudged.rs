@@ -5,9 +5,9 @@ use std::collections::HashMap;
 use std::ops::ControlFlow;
 
 use kt_client::consumer::Consumer;
+use kt_common::harm::{Harm, HarmId};
 use kt_formats::TopicPartition;
-use kt_ops::harm::{Harm, HarmId};
-use kt_ops::records::{Event, Range, Reader, Record};
+use kt_records::{Event, Range, Reader, Record};
 
 use super::{End, PrintError, Session, failed};
 

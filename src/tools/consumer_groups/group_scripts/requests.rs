@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
+use kt_changes::groups::reset::{InternalTopics, OffsetsByGroup, ResetOffsets, Scenario};
+use kt_changes::groups::{DeleteGroups, DeleteOffsets};
 use kt_client::admin::{GroupState, GroupType};
 use kt_frame::args::opts::OptError;
 use kt_frame::args::time::{java_date_time, parse_duration, time_ago};
 use kt_frame::cluster::Session;
 use kt_frame::{CliError, CliResult, Opt, Parsed, Ui};
-use kt_ops::groups::reset::{InternalTopics, OffsetsByGroup, ResetOffsets, Scenario};
-use kt_ops::groups::{DeleteGroups, DeleteOffsets};
 
 use super::options::{self, opt, parse_names};
 use crate::consumer_groups::reset::needs_old_offsets;

@@ -6,17 +6,17 @@ mod rows;
 use std::collections::{BTreeSet, HashMap};
 
 use indexmap::{IndexMap, IndexSet};
+use kt_changes::groups::reset::OffsetsByGroup;
 use kt_client::admin::Admin;
 use kt_formats::TopicPartition;
 use kt_formats::text::{self, MAX_FILE_BYTES, Problem};
 use kt_formats::wire::ErrorCode;
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::groups::reset::OffsetsByGroup;
+use layout::{FORMS, Layout, is_number, is_title};
+use rows::{Row, Rows};
 
 use super::{Groups, Kind};
 use crate::front::failure;
-use layout::{FORMS, Layout, is_number, is_title};
-use rows::{Row, Rows};
 
 /// How many offsets a plan may have.
 pub(super) const MAX_ROWS: usize = 2_000_000;
@@ -235,9 +235,10 @@ fn shortened(cell: &str) -> &str {
 
 #[cfg(test)]
 mod tests {
+    use kt_formats::text::spellings;
+
     use super::super::undo;
     use super::*;
-    use kt_formats::text::spellings;
 
     /// The rows as `group/topic-partition=offset`.
     fn read(bytes: impl AsRef<[u8]>) -> Result<String, String> {

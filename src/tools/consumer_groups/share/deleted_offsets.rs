@@ -1,11 +1,11 @@
 //! Prints the deletion of a share group's offsets, which is by topic.
 
+use kt_changes::groups::DeletedOffsets;
 use kt_client::ApiError;
 use kt_formats::wire::ErrorCode;
 use kt_frame::ui::Format;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::groups::DeletedOffsets;
 use serde_json::json;
 
 use super::print::deleted_offsets;

@@ -1,9 +1,9 @@
 //! Prints the deletion of streams groups and their internal topics.
 
+use kt_changes::groups::DeletedGroup;
 use kt_frame::ui::Format;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::groups::DeletedGroup;
 use serde_json::json;
 
 use crate::consumer_groups::{Kind, delete_groups};

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
+use kt_changes::groups::internal_topics::consumed_topics;
 use kt_client::admin::{GroupState, IsolationLevel, OffsetSpec, StreamsGroupDescription, StreamsGroupDetails, TaskIds};
 use kt_formats::TopicPartition;
 use kt_formats::boxed;
@@ -9,7 +10,6 @@ use kt_frame::ui::Format;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Ui};
 use kt_java::hash::hash_map_order;
-use kt_ops::groups::internal_topics::consumed_topics;
 use serde_json::{Value, json};
 
 use super::print;

@@ -1,9 +1,9 @@
 //! `kt groups delete` and `kt consumer-groups delete`
 
+use kt_changes::groups::DeleteGroups;
 use kt_frame::cluster::Session;
 use kt_frame::definition::{Command, Verb};
 use kt_frame::{CliResult, Ui};
-use kt_ops::groups::DeleteGroups;
 
 use super::scope::{AnyKind, Consumers, Scope};
 use crate::consumer_groups::args::{DeleteArgs, Selecting, keep_existing, report_nothing_to_delete};

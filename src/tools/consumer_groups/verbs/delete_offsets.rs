@@ -1,11 +1,11 @@
 //! `kt groups delete-offsets` and `kt consumer-groups delete-offsets`
 
+use kt_changes::groups::Topics;
+use kt_changes::topics;
 use kt_client::admin::Admin;
 use kt_frame::cluster::Session;
 use kt_frame::definition::{Command, Verb};
 use kt_frame::{CliResult, Ui};
-use kt_ops::groups::Topics;
-use kt_ops::topics;
 
 use super::scope::{AnyKind, Consumers, Scope};
 use crate::consumer_groups::args::{

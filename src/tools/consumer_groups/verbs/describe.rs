@@ -1,9 +1,9 @@
 //! `kt groups describe` and `kt consumer-groups describe`
 
+use kt_changes::topics::Usage;
 use kt_frame::cluster::{Access, Session};
 use kt_frame::definition::{Command, Verb};
 use kt_frame::{CliResult, Ui};
-use kt_ops::topics::Usage;
 
 use super::scope::connect;
 use crate::consumer_groups::args::{DescribeArgs, GroupNames, IGNORED_BY_LISTS, Selecting, Timeout, narrow};

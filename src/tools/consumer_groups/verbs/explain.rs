@@ -10,7 +10,7 @@ use kt_frame::cluster::Session;
 use kt_frame::cluster::connect_deadline::MAX_LIMIT;
 use kt_frame::definition::{Command, Verb};
 use kt_frame::{CliResult, Ui};
-use kt_ops::findings::{Id, Ignored};
+use kt_health::findings::{Id, Ignored};
 
 use crate::consumer_groups::explain::{self, CAUSES, ExplainGroup};
 

@@ -1,10 +1,10 @@
 //! `kt groups reset` and `kt consumer-groups reset-offsets`
 
+use kt_changes::groups::kinds;
+use kt_changes::groups::reset::Scenario;
 use kt_frame::cluster::{Access, Session};
 use kt_frame::definition::{Command, Verb};
 use kt_frame::{CliError, CliResult, Ui};
-use kt_ops::groups::kinds;
-use kt_ops::groups::reset::Scenario;
 
 use super::scope::connect;
 use crate::consumer_groups::args::{ResetArgs, ResetCommand, expand_changed_topics, narrow};

@@ -1,9 +1,9 @@
 //! How the two nouns find the groups that a verb works on.
 
+use kt_changes::groups::Narrowing;
 use kt_client::admin::Admin;
 use kt_frame::cluster::{Access, Session};
 use kt_frame::{CliResult, Ui};
-use kt_ops::groups::Narrowing;
 
 use crate::consumer_groups::args::{Timeout, narrow};
 use crate::consumer_groups::{Groups, Kind, Service, any_kind};

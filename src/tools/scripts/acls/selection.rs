@@ -1,10 +1,10 @@
 //! Reads the options that name ACLs. Each mistake is reported where Kafka's tool finds it, and in its words.
 
+use kt_changes::acls::changes::supported_operations;
 use kt_client::admin::{AclResourceType, PatternType, Principal};
 use kt_frame::args::opts::OptError;
 use kt_frame::{CliError, CliResult, Opt, Parsed};
 use kt_java::lang::trim;
-use kt_ops::acls::changes::supported_operations;
 
 use super::options::opt;
 use crate::commands::acls::rules::{self, Clients, InvalidSelection, Resources, Roles, Rules, Selection};
@@ -113,10 +113,10 @@ mod tests {
     use std::collections::BTreeSet;
 
     use kt_client::admin::{AccessControlEntry, ResourcePattern};
-
-    use super::*;
     use kt_frame::Invocation;
     use kt_frame::args::opts::parse;
+
+    use super::*;
 
     fn options(line: &str) -> Parsed {
         let words: Vec<String> = line.split(' ').map(str::to_string).collect();

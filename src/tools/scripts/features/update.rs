@@ -1,5 +1,7 @@
 //! `upgrade`, `downgrade` and `disable`.
 
+use kt_changes::plan::Plan;
+use kt_changes::plan::features::SetFeature;
 use kt_client::admin::{Admin, UpgradeType};
 use kt_formats::features::{FEATURES, METADATA_VERSION, MetadataVersion};
 use kt_frame::args::argparse::Namespace;
@@ -8,7 +10,6 @@ use kt_frame::ui::Format;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Ui};
 use kt_java::hash::hash_map_order;
-use kt_ops::plan::{Plan, features::SetFeature};
 use serde_json::json;
 
 use super::options::{disable, update};

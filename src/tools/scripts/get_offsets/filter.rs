@@ -1,6 +1,6 @@
 //! Selects topics and partitions (Kafka: `TopicPartitionFilter`, `PartitionFilter`).
 
-use kt_ops::topics::TopicFilter;
+use kt_changes::topics::TopicFilter;
 
 /// Accepts a partition if any of the rules does.
 #[derive(Debug)]
@@ -120,8 +120,9 @@ fn rule(spec: &str) -> Result<Rule, String> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use kt_formats::TopicPartition;
+
+    use super::*;
 
     fn chosen(filter: &TopicPartitionFilter) -> String {
         let all = ["a", "ab", "c"]

@@ -7,8 +7,8 @@ use kt_client::props::Properties;
 use kt_frame::args::opts;
 use kt_frame::cluster::{Access, Choice, ConnectionOptions, Session};
 use kt_frame::{CliError, CliResult, Parsed, Ui};
+use kt_health::broker_load::{self, LoadError};
 use kt_jmx::{BrokerPorts, Client, ServiceUrl, Settings, UrlError};
-use kt_ops::broker_load::{self, LoadError};
 use tokio::sync::watch;
 
 use super::{failed, is_enabled, opt};

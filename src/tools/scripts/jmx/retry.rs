@@ -4,9 +4,9 @@ use std::io::ErrorKind;
 use std::time::{Duration, Instant};
 
 use kt_frame::{CliError, CliResult, Ui};
+use kt_health::broker_load::LoadError;
 use kt_java::hash::hash_map_order;
 use kt_jmx::{Client, Error};
-use kt_ops::broker_load::LoadError;
 
 use super::failed;
 use super::jvms::Jvm;

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use kt_health::broker_load::LoadError;
 use kt_jmx::Client;
-use kt_ops::broker_load::LoadError;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout_at};
 

@@ -2,6 +2,8 @@
 
 use std::path::Path;
 
+use kt_changes::plan;
+use kt_changes::plan::actions::{Intervention, UnregisterController};
 use kt_client::ApiError;
 use kt_client::admin::{Admin, RaftVoterEndpoint};
 use kt_client::props::Properties;
@@ -13,8 +15,6 @@ use kt_frame::ui::table::{self, Shape};
 use kt_frame::{CliError, CliResult, Ui};
 use kt_java::lang::{parse_int, parse_uuid, split};
 use kt_java::output::Output;
-use kt_ops::plan::actions::UnregisterController;
-use kt_ops::plan::{self, actions::Intervention};
 use serde_json::json;
 use uuid::Uuid;
 

@@ -14,6 +14,7 @@ mod verification;
 
 use std::time::Duration;
 
+use kt_changes::topics::TopicFilter;
 use kt_client::admin::{Admin, OffsetSpec, TopicDescription};
 use kt_client::fetch::replica::ReplicaFetchLimits;
 use kt_client::props::Properties;
@@ -33,7 +34,6 @@ use self::partition::{Difference, Partition};
 use self::start::{Replicas, Start};
 use self::verification::{Options, Verification};
 use crate::console_producer::script::options::validate_bootstrap;
-use kt_ops::topics::TopicFilter;
 
 pub static TOOL: Tool = Tool {
     script: "kafka-replica-verification",

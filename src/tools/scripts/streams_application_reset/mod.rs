@@ -10,6 +10,12 @@ mod positions;
 use std::collections::HashSet;
 use std::time::Duration;
 
+use kt_changes::groups::internal_topics::is_inferred;
+use kt_changes::groups::reset::{ResetPlan, Scenario, Status};
+use kt_changes::operations::Unattended;
+use kt_changes::plan::actions::Intervention;
+use kt_changes::plan::{self, Plan};
+use kt_changes::topics::changes::DeleteTopic;
 use kt_client::ApiError;
 use kt_client::admin::{Admin, GroupState, MemberDescription};
 use kt_client::props::Properties;
@@ -21,16 +27,9 @@ use kt_frame::ui::Format;
 use kt_frame::ui::table::{self, Shape, Sheet};
 use kt_frame::{CliError, CliResult, Parsed, Tool, Ui};
 use kt_java::hash::hash_map_order;
-use kt_ops::groups::internal_topics::is_inferred;
-use kt_ops::groups::reset::{ResetPlan, Scenario, Status};
-use kt_ops::operations::Unattended;
-use kt_ops::plan::actions::Intervention;
-use kt_ops::plan::{self, Plan};
-use kt_ops::topics::changes::DeleteTopic;
-use serde_json::json;
-
 use options::{list, opt};
 use positions::{Given, Seeker, positions, unwrapped};
+use serde_json::json;
 
 pub static TOOL: Tool = Tool {
     script: "kafka-streams-application-reset",

@@ -2,23 +2,23 @@
 
 use std::collections::{HashMap, HashSet};
 
+use kt_changes::groups::reset::offsets::{To, new_offsets};
+use kt_changes::groups::reset::{Reset, ResetOffsets, ResetPlan, Scenario};
+use kt_changes::groups::{Groups, Topics};
+use kt_changes::operations::{Error, Unattended, Warning};
 use kt_client::admin::Admin;
+use kt_common::time::Readings;
 use kt_formats::TopicPartition;
+use kt_frame::args::plan_file;
 use kt_frame::args::time::{java_date_time, time_ago, time_of_reset};
 use kt_frame::{CliError, CliResult, Parsed, Ui};
 use kt_java::lang;
 use kt_java::lang::parse_int;
-use kt_ops::groups::reset::offsets::{To, new_offsets};
-use kt_ops::groups::reset::{Reset, ResetOffsets, ResetPlan, Scenario};
-use kt_ops::groups::{Groups, Topics};
-use kt_ops::operations::{Error, Unattended, Warning};
-use kt_ops::time::Readings;
 
 use super::options::opt;
 use super::warn;
 use crate::consumer_groups::plan;
 use crate::front::{failure, print_warning};
-use kt_frame::args::plan_file;
 
 type Positions = Vec<(TopicPartition, i64)>;
 

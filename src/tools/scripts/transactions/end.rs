@@ -1,12 +1,13 @@
 //! `abort` and `forceTerminateTransaction`.
 
+use kt_changes::plan;
+use kt_changes::plan::actions::Intervention;
 use kt_client::admin::{AbortTransactionSpec, Admin};
 use kt_formats::TopicPartition;
 use kt_frame::args::argparse::Namespace;
 use kt_frame::ui::Format;
 use kt_frame::ui::table::{self, Shape};
 use kt_frame::{CliError, CliResult, Opt, Ui};
-use kt_ops::plan::{self, actions::Intervention};
 use serde_json::json;
 
 use super::options::command::opt;

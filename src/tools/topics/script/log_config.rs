@@ -4,13 +4,12 @@
 use kt_broker::config::topic::{check_compaction_lags, check_names};
 use kt_broker::config::vendors::is_vendors;
 use kt_broker::config::{ConfigError, KAFKA_TOPIC_CONFIGS};
+use kt_changes::topics::CreateTopics;
+use kt_changes::topics::changes::definitions;
 use kt_client::ApiError;
 use kt_client::admin::Admin;
 use kt_formats::wire::ErrorCode;
 use kt_java::hash::hash_map_order;
-use kt_ops::topics::changes::definitions;
-
-use kt_ops::topics::CreateTopics;
 
 /// Applies Kafka 4's rules, unless the cluster has other ones: it is older, or it is a vendor's and accepts more.
 pub(super) async fn check(admin: &Admin, request: &CreateTopics) -> Result<(), ApiError> {

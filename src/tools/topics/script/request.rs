@@ -1,12 +1,12 @@
 //! Builds the request from the values of the options, in Kafka's order and with Kafka's errors.
 
+use kt_changes::configs::alter::ConfigChanges;
+use kt_changes::topics::{AlterTopics, CreateTopics, DeleteTopics, Growth, Selection, Topics};
 use kt_client::ApiError;
 use kt_frame::ui::Format;
 use kt_frame::{CliError, CliResult, Parsed, Ui};
 use kt_java::lang;
 use kt_java::output::Older;
-use kt_ops::configs::alter::ConfigChanges;
-use kt_ops::topics::{AlterTopics, CreateTopics, DeleteTopics, Growth, Selection, Topics};
 
 use super::options::{Action, alters_configs, opt};
 use crate::topics::Request;

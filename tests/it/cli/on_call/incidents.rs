@@ -7,7 +7,7 @@ use kt::client::admin::Admin;
 use kt::client::{Bootstrap, ConnectConfig};
 use kt_formats::record::{BatchOptions, RecordBatchBuilder, batch};
 use kt_formats::wire::messages::TopicName;
-use kt_ops::status::{check_new_connections, for_services};
+use kt_health::status::{check_new_connections, for_services};
 use rdkafka::consumer::{CommitMode, Consumer};
 use rdkafka::producer::Producer;
 use rdkafka::{Offset, TopicPartitionList};

@@ -7,7 +7,7 @@ use kt_connect_plugins::{Error, Props};
 use kt_copy::mirror::{self, Hooks, Rewritten, Role};
 use kt_formats::TopicPartition;
 use kt_formats::record::Record;
-use kt_ops::storage::Topic;
+use kt_records::storage::Topic;
 
 use super::{host, properties};
 use crate::connectors::Finder;

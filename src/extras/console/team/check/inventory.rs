@@ -16,7 +16,7 @@ pub enum InspectionError {
     #[error("{}", crate::page::reason(.0))]
     Kafka(#[from] ApiError),
     #[error(transparent)]
-    Connect(#[from] kt_ops::connect::Error),
+    Connect(#[from] kt_apply::connect::Error),
     #[cfg(feature = "schemas")]
     #[error(transparent)]
     Registry(#[from] kt_schemas::client::ClientError),
@@ -161,7 +161,7 @@ impl Inventory {
 #[cfg(feature = "schemas")]
 fn subjects(cluster: &Opened) -> Result<Vec<String>, InspectionError> {
     match cluster.registry()? {
-        Some(registry) => Ok(kt_ops::subjects::list(&registry)?
+        Some(registry) => Ok(kt_records::subjects::list(&registry)?
             .into_iter()
             .map(|version| version.subject)
             .collect()),

@@ -4,9 +4,9 @@ use std::ops::ControlFlow;
 use std::time::Duration;
 
 use kt_client::wording::brief;
-use kt_ops::records::path::Part;
-use kt_ops::records::{Event, LeaderTimeouts, Partitions, Reader, Received, Selection, Times, scan};
-use kt_ops::words::count;
+use kt_common::words::count;
+use kt_records::path::Part;
+use kt_records::{Event, LeaderTimeouts, Partitions, Reader, Received, Selection, Times, scan};
 
 use super::Finding;
 use super::inventory::{self, Inventory};
@@ -169,7 +169,7 @@ impl MaskCheck<'_> {
         sample: &mut Sample,
     ) -> Result<(), Failure> {
         let selection = Selection {
-            decoders: inventory.cluster.schema_decoders(kt_ops::records::Spelling::Logical)?,
+            decoders: inventory.cluster.schema_decoders(kt_records::Spelling::Logical)?,
             filters: Vec::new(),
         };
         let mut reader = self.newest_records(inventory, topic).await?;

@@ -4,9 +4,9 @@ use std::cmp::Reverse;
 use std::sync::Arc;
 
 use kt_client::admin::{ConfigEntry, ResourceType};
-use kt_ops::command::Command;
-use kt_ops::lag::Report;
-use kt_ops::status::Status;
+use kt_common::command::Command;
+use kt_health::lag::Report;
+use kt_health::status::Status;
 use maud::{Html, html};
 
 use crate::cluster::Opened;
@@ -179,7 +179,7 @@ async fn topics(visit: &Visit, report: &Report, id: i32) -> Html {
 
 async fn load_configs(cluster: &Opened, id: &str) -> Result<Vec<ConfigEntry>, Failure> {
     let admin = cluster.admin().await?;
-    let mut results = kt_ops::configs::configs(&admin, ResourceType::Broker, &[id.to_owned()]).await;
+    let mut results = kt_changes::configs::configs(&admin, ResourceType::Broker, &[id.to_owned()]).await;
 
     Ok(results.remove(0)?)
 }

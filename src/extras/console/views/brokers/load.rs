@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use kt_ops::broker_load::{self, BrokerLoad, Load, SATURATED_BELOW};
+use kt_health::broker_load::{self, BrokerLoad, Load, SATURATED_BELOW};
 use maud::{Html, html};
 
 use crate::cluster::Opened;
@@ -30,7 +30,7 @@ const ABOUT: &str = "Rates are one-minute averages, without replication. Fetch l
                      ISR shrinks are counted since the broker started.";
 
 fn throughput(bytes_per_sec: Option<f64>) -> Html {
-    known(bytes_per_sec.map(|bytes| kt_ops::words::size(bytes.round() as i64) + "/s"))
+    known(bytes_per_sec.map(|bytes| kt_common::words::size(bytes.round() as i64) + "/s"))
 }
 
 fn latency(ms: Option<f64>) -> Html {

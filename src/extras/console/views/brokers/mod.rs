@@ -6,12 +6,12 @@ pub mod load;
 use std::collections::BTreeMap;
 
 use kt_client::admin::ConfigEntry;
-use kt_ops::broker_load::BrokerLoad;
-use kt_ops::command::Command;
-use kt_ops::lag::Report;
-use kt_ops::liveness::Quorum;
-use kt_ops::status::Status;
-use kt_ops::status::disks::Disk;
+use kt_common::command::Command;
+use kt_common::liveness::Quorum;
+use kt_health::broker_load::BrokerLoad;
+use kt_health::lag::Report;
+use kt_health::status::Status;
+use kt_health::status::disks::Disk;
 use maud::{Html, html};
 
 use crate::cache::Cache;

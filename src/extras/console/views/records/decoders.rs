@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use base64::prelude::{BASE64_STANDARD, Engine};
+use kt_apply::connect::stored::HideSecrets;
+use kt_common::command::Command;
 use kt_java::deserialize::Deserializer;
-use kt_ops::command::Command;
-use kt_ops::connect::stored::HideSecrets;
-use kt_ops::records::path::Part;
-use kt_ops::records::{Decoder, DecodingWarning, Fit, Received, Selection, Spelling, json};
+use kt_records::path::Part;
+use kt_records::{Decoder, DecodingWarning, Fit, Received, Selection, Spelling, json};
 use parking_lot::Mutex;
 
 use super::filters::TEXT_SEARCH;

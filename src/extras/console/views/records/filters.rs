@@ -1,6 +1,6 @@
 //! What the search box, the clicked fields and the columns of an address mean.
 
-use kt_ops::records::Filter;
+use kt_records::Filter;
 
 use super::decoders::{self, Format};
 use crate::page::Failure;

@@ -3,8 +3,8 @@
 use axum::http::StatusCode;
 use axum::response::Response;
 use kt_client::admin::{Admin, IsolationLevel, OffsetInfo, OffsetSpec};
+use kt_common::time::short_duration;
 use kt_formats::TopicPartition;
-use kt_ops::time::short_duration;
 use maud::{Html, html};
 
 use super::query::Query;
@@ -52,7 +52,7 @@ async fn ask(admin: &Admin, partitions: &[TopicPartition], spec: OffsetSpec) -> 
 /// A piece of a page. It is empty if there are no records.
 pub async fn fragment(visit: &Visit) -> Result<Response, Failure> {
     let (query, admin) = (Query::of(visit)?, visit.cluster.admin().await?);
-    let mut partitions = kt_ops::topics::description::partitions(&admin, &query.topic).await?;
+    let mut partitions = kt_changes::topics::description::partitions(&admin, &query.topic).await?;
     partitions.retain(|own| query.partition.is_none_or(|only| only == own.partition));
     let times = |all: Vec<OffsetInfo>| all.into_iter().map(|found| found.timestamp).filter(|ms| *ms >= 0);
     let oldest = times(ask(&admin, &partitions, OffsetSpec::Timestamp(0)).await?).min();

@@ -10,16 +10,16 @@ mod tail;
 
 use std::cell::Cell;
 
-use kt_ops::records::search::{Found, Order};
-use kt_ops::records::{Gap, Received, Record, Selection};
+use kt_records::search::{Found, Order};
+use kt_records::{Gap, Received, Record, Selection};
 use maud::{Html, html};
+use query::Query;
 use tokio::sync::OwnedSemaphorePermit;
 
 use crate::cluster::QUESTION_LIMIT;
 use crate::page::{Failure, Page};
 use crate::parts::{self, Tone, form};
 use crate::visit::Visit;
-use query::Query;
 
 /// Searches, exports and analyses at a time. Each has a thread and buffers.
 pub const MAX_SEARCHES: usize = 8;

@@ -1,10 +1,10 @@
 //! Which records an address asks for.
 
 use kt_client::net::metadata::is_other_topic;
+use kt_common::command::Command;
 use kt_formats::TopicPartition;
-use kt_ops::command::Command;
-use kt_ops::records::search::{Order, Search};
-use kt_ops::records::{Filter, Gap, LeaderTimeouts, Partitions, Selection, Span, Times, Topics, scan};
+use kt_records::search::{Order, Search};
+use kt_records::{Filter, Gap, LeaderTimeouts, Partitions, Selection, Span, Times, Topics, scan};
 use tokio::sync::OwnedSemaphorePermit;
 use uuid::Uuid;
 
@@ -186,7 +186,7 @@ impl Query {
         // As in `kt consume`.
         props.set_default("isolation.level", "read_committed");
         // The reader's own client would wait a minute for a topic that does not exist.
-        kt_ops::topics::description::partitions(&visit.cluster.admin().await?, &self.topic).await?;
+        kt_changes::topics::description::partitions(&visit.cluster.admin().await?, &self.topic).await?;
         let patience = LeaderTimeouts {
             silent: QUESTION_LIMIT,
             ..LeaderTimeouts::default()

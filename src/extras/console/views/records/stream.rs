@@ -5,9 +5,8 @@ use std::time::Duration;
 
 use axum::response::{IntoResponse, Response, Sse, sse};
 use futures_util::{Stream, StreamExt};
-use kt_ops::records::Filter;
-use kt_ops::records::search::Found;
-use kt_ops::records::{Received, Record};
+use kt_records::search::Found;
+use kt_records::{Filter, Received, Record};
 use maud::html;
 use serde::Serialize;
 use tokio::sync::mpsc;

@@ -8,7 +8,7 @@ use kt_client::admin::{Admin, IsolationLevel, OffsetSpec};
 use kt_client::consumer::Event;
 use kt_client::wording::brief;
 use kt_formats::TopicPartition;
-use kt_ops::records::{Chunk, Selection, Span, scan};
+use kt_records::{Chunk, Selection, Span, scan};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep, timeout_at};
 

@@ -1,7 +1,8 @@
 //! The connectors that read or write a topic.
 
+use kt_apply::connect;
+use kt_apply::connect::status::State;
 use kt_java::regex::JavaRegex;
-use kt_ops::connect::{self, status::State};
 use maud::{Html, html};
 
 use crate::cluster::Opened;

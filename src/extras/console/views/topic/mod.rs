@@ -8,12 +8,13 @@ mod schemas;
 
 use std::collections::BTreeSet;
 
+use kt_changes::rows;
+use kt_changes::topics::description::Topic;
+use kt_changes::topics::details;
 use kt_client::admin::{AclBinding, NodeInfo};
-use kt_ops::command::Command;
-use kt_ops::lag::{self, Report};
-use kt_ops::topics::description::Topic;
-use kt_ops::topics::details;
-use kt_ops::{rows, survey};
+use kt_common::command::Command;
+use kt_common::survey;
+use kt_health::lag::{self, Report};
 use maud::{Html, html};
 
 use crate::cache::Cache;
@@ -197,7 +198,7 @@ async fn clients(visit: &Visit, topic: &str) -> Html {
 }
 
 fn retention(topic: &Topic) -> Option<Html> {
-    let value = |name| kt_ops::configs::setting(&topic.configs, name);
+    let value = |name| kt_changes::configs::setting(&topic.configs, name);
 
     // The limits apply only with the policy `delete`.
     let policy = value("cleanup.policy")?;

@@ -33,7 +33,7 @@ pub struct Producers {
 
 async fn load(cluster: &Opened, topic: &str) -> Result<Producers, Failure> {
     let admin = cluster.admin().await?;
-    let partitions = kt_ops::topics::description::partitions(&admin, topic).await?;
+    let partitions = kt_changes::topics::description::partitions(&admin, topic).await?;
 
     let mut by_id = BTreeMap::<i64, Producer>::new();
     let mut error = None;

@@ -15,8 +15,8 @@ use std::time::Duration;
 
 use kt_client::props::Properties;
 use kt_client::{ApiError, config_def};
+use kt_common::harm::Consent;
 use kt_formats::record::Compression;
-use kt_ops::harm::Consent;
 
 pub(super) use self::clients::Side;
 use self::keys::{Keys, Scope};

@@ -1,7 +1,7 @@
 //! From version 1 of a job's state. There, the functions of [`ByOffset`] have values without their places, and the group
 //! null has the empty key.
 
-use kt_ops::records::members::Members;
+use kt_records::members::Members;
 use serde_json::value::RawValue;
 
 use super::{Aggregate, Function};

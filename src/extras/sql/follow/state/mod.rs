@@ -11,11 +11,10 @@ use std::sync::Arc;
 use kt_client::net::metadata::is_other_topic;
 use kt_client::producer::{Destination, Options, Outbox, Outgoing, Producer};
 use kt_formats::TopicPartition;
-use kt_ops::storage;
-use uuid::Uuid;
-
+use kt_records::storage;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
+use uuid::Uuid;
 
 use self::parts::{SavedParts, Split};
 use super::aggregate::Aggregate;
@@ -23,7 +22,6 @@ use super::checkpoint::DEFINITION_KEY;
 use super::feed::Feed;
 use super::job::Job;
 use super::resume::{Target, Topics};
-
 use crate::error::{Error, Result, refuse};
 
 /// The fields of a group's state are those of DataFusion's accumulators, so a release of it that changes them needs a new

@@ -12,7 +12,7 @@ use datafusion::logical_expr::expr_rewriter::FunctionRewrite;
 use datafusion::logical_expr::{
     Between, BinaryExpr, Expr, ExprSchemable, Operator, ScalarUDF, binary_expr, cast, when,
 };
-use kt_ops::time::parse_instant;
+use kt_common::time::parse_instant;
 
 use super::sort_key::{text_function, time_keys};
 

@@ -7,7 +7,7 @@ use chrono::SecondsFormat;
 use datafusion::arrow::array::{ArrayRef, AsArray, StringArray};
 use datafusion::arrow::datatypes::DataType;
 use datafusion::logical_expr::{ColumnarValue, ScalarUDF, Volatility, create_udf};
-use kt_ops::time::parse_instant;
+use kt_common::time::parse_instant;
 
 const KEY_BYTES: usize = "2026-03-01T09:00:00.000000000Z".len();
 

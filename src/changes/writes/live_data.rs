@@ -1,0 +1,161 @@
+//! Whether made-up records would get among those of an application.
+//!
+//! Repeating a test replaces and evicts records too, which harms nobody. So the check asks whose the records are, and
+//! whose the groups.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::time::Duration;
+
+use kt_client::admin::{AclOperation, Admin, IsolationLevel, OffsetSpec, TopicDescription};
+use kt_common::harm::{Harm, HarmId};
+use kt_formats::TopicPartition;
+use kt_formats::record::Record;
+use kt_records::decode::plausible_schema_id;
+use kt_records::ends::{self, Extents};
+
+use super::topic::{TargetTopic, may};
+use crate::groups::applications::Applications;
+
+/// For each lookup. The test itself reports a broker that is down.
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// A writer of made-up records.
+pub struct Test {
+    /// Whether a record is from an earlier test of this kind.
+    pub is_own: Box<dyn Fn(&Record<'_>) -> bool + Send + Sync>,
+    /// Whether the records are arbitrary bytes, which fit no schema.
+    pub is_unstructured: bool,
+    pub has_keys: bool,
+}
+
+impl fmt::Debug for Test {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Test").finish_non_exhaustive()
+    }
+}
+
+/// Whose a record of the topic is.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Author {
+    Test,
+    Other,
+    /// Its consumers expect a schema id where the test writes none.
+    Serializer,
+}
+
+impl Test {
+    fn author_of(&self, record: &Record<'_>) -> Author {
+        let has_schema_id = |data: Option<&[u8]>, name: &[u8]| {
+            let mut headers = record.headers;
+            headers.any(|header| header.key == name) || data.and_then(plausible_schema_id).is_some()
+        };
+        let needs_schema = has_schema_id(record.value, b"__value_schema_id")
+            || (self.has_keys && has_schema_id(record.key, b"__key_schema_id"));
+
+        if (self.is_own)(record) {
+            Author::Test
+        } else if self.is_unstructured && needs_schema {
+            Author::Serializer
+        } else {
+            Author::Other
+        }
+    }
+}
+
+impl TargetTopic {
+    /// Objects to a topic that has both others' records and an application's group, and to arbitrary bytes for a topic
+    /// with a schema.
+    pub async fn check_live_data(&mut self, test: &Test) -> Option<Harm> {
+        let of_records = self.check_authors(test).await;
+
+        if test.is_unstructured
+            && let Some(subject) = self.find_subject().await
+        {
+            return Some(refusal(format!(
+                "topic {} has the schema of subject {subject}, and its consumers would stop at the test's records",
+                self.topic
+            )));
+        }
+        of_records
+    }
+
+    async fn check_authors(&mut self, test: &Test) -> Option<Harm> {
+        let description = self.description.clone()?;
+        let name = &description.name;
+        let admin = self.admin().await.ok()?;
+        let admin = &admin.with_timeout(LOOKUP_TIMEOUT + admin.time_to_connect());
+
+        let extents = extents(admin, &description).await;
+        if extents.is_empty() {
+            return None;
+        }
+
+        let mut authors = Vec::new();
+        if may(description.authorized_operations, AclOperation::Read) {
+            authors = ends::sample(&self.props, &extents, LOOKUP_TIMEOUT, |record| test.author_of(record)).await;
+        }
+
+        let records = if authors.contains(&Author::Serializer) {
+            return Some(refusal(format!(
+                "the records of topic {name} have schema ids, and its consumers would stop at the test's records"
+            )));
+        } else if authors.contains(&Author::Other) {
+            "records that no test has written"
+        } else if authors.is_empty() {
+            "records that kt cannot read"
+        } else {
+            return None;
+        };
+
+        let found = Applications::find(admin, std::slice::from_ref(name), None).await?;
+
+        // A group that a reset has only put at the start may wait for its application, which must still find its records.
+        let group = match found.first_used() {
+            Some(group) => &group.name,
+            None if self.drops_records_for_new_ones().await => &found.groups.first()?.name,
+            None => return None,
+        };
+        Some(refusal(format!(
+            "topic {name} has {records}, and group {group} would get the test's records among them"
+        )))
+    }
+
+    /// Whether the topic is compacted or has a `retention.bytes`, or may be so.
+    async fn drops_records_for_new_ones(&mut self) -> bool {
+        let limits = self.facts().await.map(|facts| facts.limits);
+
+        limits.is_none_or(|limits| limits.is_assumed || limits.is_compacted || limits.retention_bytes.is_some())
+    }
+}
+
+fn refusal(effect: String) -> Harm {
+    Harm::new(HarmId::TEST_ON_LIVE_DATA, effect, "run the test on a topic of its own")
+}
+
+/// The offsets of the partitions that have records.
+async fn extents(admin: &Admin, topic: &TopicDescription) -> Extents {
+    let (starts, ends) = tokio::join!(
+        offsets(admin, topic, OffsetSpec::Earliest),
+        offsets(admin, topic, OffsetSpec::Latest)
+    );
+
+    let extents = starts.into_iter().filter_map(|(partition, start)| {
+        let end = *ends.get(&partition)?;
+        (start < end).then_some((partition, start..end))
+    });
+    extents.collect()
+}
+
+async fn offsets(admin: &Admin, topic: &TopicDescription, spec: OffsetSpec) -> BTreeMap<TopicPartition, i64> {
+    let lookups: Vec<_> = topic
+        .partitions
+        .iter()
+        .filter(|info| info.leader.is_some())
+        .map(|info| (TopicPartition::new(topic.name.as_str(), info.partition), spec))
+        .collect();
+
+    let found = admin.list_offsets(&lookups, IsolationLevel::ReadUncommitted).await;
+    let offsets = found.into_iter().filter_map(|(tp, at)| Some((tp, at.ok()?.offset)));
+    offsets.collect()
+}
