@@ -32,7 +32,7 @@ pub enum Obstacle {
     NoTasks,
 }
 
-/// The connector or a task, whose verdict is not [`Verdict::Holds`].
+/// The connector or a task, whose verdict is not `Verdict::Holds`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Shortfall {
     /// `task 0` or `the connector`.

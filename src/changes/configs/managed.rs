@@ -5,7 +5,7 @@
 //! `validate_only`, which change nothing.
 //!
 //! `kt apply` calls [`remove_from_changes`], so that such configs do not show as a difference in every run. `kt undo`
-//! calls [`remove_from_new_topics`], so that they do not keep it from creating a deleted topic again.
+//! calls `remove_from_new_topics`, so that they do not keep it from creating a deleted topic again.
 
 use std::collections::{BTreeMap, BTreeSet};
 

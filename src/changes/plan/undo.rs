@@ -65,7 +65,7 @@ impl Undo {
     }
 
     /// Plans the undo of `edits`, which must be in the order in which they were made. Changes nothing. Edits of
-    /// connectors are undone by [`kt_apply::connect::undo`].
+    /// connectors are undone by `kt_apply::connect::undo`.
     #[boxed]
     pub async fn plan(admin: &Admin, edits: Vec<Edit>) -> Self {
         // First, everything that cannot or must not be reverted is set aside, and is listed in `lost`.

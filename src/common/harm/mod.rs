@@ -2,8 +2,8 @@
 //!
 //! | kt finds | its type | what happens |
 //! | --- | --- | --- |
-//! | a fact | [`Warning`](kt_changes::operations::Warning) | a front shows it as a note |
-//! | a loss that was asked for | [`Loss`](kt_changes::plan::losses::Loss) | the [`Gate`](kt_changes::plan::Gate) says what goes, and asks a person |
+//! | a fact | `Warning` | a front shows it as a note |
+//! | a loss that was asked for | `Loss` | the `Gate` says what goes, and asks a person |
 //! | a harm | [`Harm`] | the command is refused before its first change, unless the user accepts that harm |
 //!
 //! A [`Harm`] has no text that a front could print. It can only be handed to [`Consent::permit`].
