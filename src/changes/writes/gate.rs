@@ -199,7 +199,13 @@ impl WriteGate {
             self.permit(harm)?;
         }
         if is_missing && self.checks(HarmId::MISSPELLED_NAME) {
-            let harm = self.topic.check_name().await;
+            let mut harm = self.topic.check_name().await;
+
+            // A test often names its cluster in properties, so its advice spells the command out.
+            if self.writer.test.is_some() {
+                let command = Command::new("topics create").word(&self.topic.topic);
+                harm = harm.map(|harm| harm.with_command(command));
+            }
             self.permit(harm)?;
         }
         Ok(())

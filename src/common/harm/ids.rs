@@ -42,7 +42,7 @@ harms! {
     MISSPELLED_NAME = "misspelled-name":
         "creating a topic or a group whose name looks like a slip for one that exists";
     TEST_ON_LIVE_DATA = "test-on-live-data":
-        "a performance test that breaks a topic's schema, writes among an application's records, or consumes them";
+        "a performance test or `kt datagen` that breaks a topic's schema, writes among an application's records, or consumes them";
     UNNAMED_RETENTION = "unnamed-retention":
         "a change of configs that deletes records by a retention or a compaction that the command does not name";
     NO_CLEANUP = "no-cleanup":
