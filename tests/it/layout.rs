@@ -1,4 +1,5 @@
-//! The product does not depend on the extras, so that the feature `core` can do without them.
+//! The product does not depend on the extras, so that the feature `core` can do without them. Nor do its lower packages
+//! depend on the rules of health and GitOps.
 
 use std::path::Path;
 use std::process::Command;
@@ -63,4 +64,17 @@ fn the_feature_core_builds_no_extra() {
     let extras: Vec<_> = tree.lines().filter(|line| line.contains("/src/extras/")).collect();
     assert_eq!(extras, [""; 0]);
     assert!(tree.contains("kt-tools ") && tree.contains("kt-schemas "), "{tree}");
+}
+
+#[test]
+fn the_frame_and_the_engines_do_not_depend_on_health() {
+    for (package, unwanted) in [
+        ("kt-frame", "kt-health "),
+        ("kt-lines", "kt-apply "),
+        ("kt-dump-log", "kt-changes "),
+    ] {
+        let tree = cargo(&format!("tree -p {package} --edges normal --prefix none"));
+
+        assert!(tree.contains("kt-records ") && !tree.contains(unwanted), "{tree}");
+    }
 }
