@@ -121,7 +121,7 @@ fn headers_are_set_and_the_key_comes_from_a_field() {
 
     let last = user.succeed(&format!(r"kt consume t --last 1 -f '%k %h' {registry}"));
     let (key, headers) = last.split_once(' ').unwrap();
-    assert_eq!(headers, format!("n=50,app=web,of={key}"));
+    assert_eq!(headers, format!("n=50,app=web,of={key},kt-datagen="));
 
     let compare = format!("kt consume t --value-format avro {registry} --jq '.key == .value.email.string' | uniq");
     assert_eq!(user.succeed(&compare), "true\n");
