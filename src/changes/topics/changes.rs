@@ -17,6 +17,7 @@ use kt_client::admin::{
 };
 use kt_client::wording::obstacle;
 use kt_common::liveness::answer_limit;
+use kt_common::visibility::UNLIKELY_NAME;
 use kt_common::visible::Visible;
 use kt_formats::wire::ErrorCode;
 use kt_formats::{TopicPartition, boxed};
@@ -104,6 +105,12 @@ impl Definition {
         differences
     }
 
+    fn has_more_configs(&self, desired: &NewTopic) -> bool {
+        let is_desired = |key: &String| desired.configs.iter().any(|(desired, _)| desired == key);
+
+        !self.configs.keys().all(is_desired)
+    }
+
     pub fn new_topic(&self, name: &str) -> NewTopic {
         NewTopic {
             name: name.to_owned(),
@@ -113,6 +120,26 @@ impl Definition {
             configs: self.configs.clone().into_iter().collect(),
         }
     }
+}
+
+/// Fills in the numbers of partitions and replicas that the controller would choose, if it tells them.
+async fn with_default_counts(admin: &Admin, topic: &NewTopic) -> NewTopic {
+    let mut topic = topic.clone();
+    if !topic.assignments.is_empty() || (topic.partitions.is_some() && topic.replication_factor.is_some()) {
+        return topic;
+    }
+
+    // The name itself is taken. A longer one is still covered by an ACL for a prefix.
+    let probe = NewTopic {
+        name: format!("{}{UNLIKELY_NAME}", topic.name),
+        ..topic.clone()
+    };
+    let validate_only = true;
+    if let Some((_, Ok(chosen))) = admin.create_topics(&[probe], validate_only).await.pop() {
+        topic.partitions = topic.partitions.or(chosen.partitions);
+        topic.replication_factor = topic.replication_factor.or(chosen.replication_factor);
+    }
+    topic
 }
 
 /// Describes topics. The result is `None` for a topic that does not exist.
@@ -282,9 +309,11 @@ impl Change for NewTopic {
             return None;
         }
 
+        // Another client may have created the topic with settings that this request leaves to the defaults.
+        let requested = with_default_counts(admin, self).await;
         let is_as_requested = || async {
             match definitions(admin, std::slice::from_ref(&self.name)).await.pop() {
-                Some(Ok(Some(found))) => found.differences(self).is_empty(),
+                Some(Ok(Some(found))) => found.differences(&requested).is_empty() && !found.has_more_configs(self),
                 _ => false,
             }
         };

@@ -124,15 +124,21 @@ fn a_name_that_is_taken_by_a_topic_in_deletion_is_tried_again() {
 fn a_topic_that_appears_during_its_creation_counts_only_if_it_is_as_requested() {
     let (user, _broker) = User::with_broker("");
 
-    for (topic, partitions, expected) in [("same", 2, 0), ("other", 3, 1)] {
+    for (request, other_request, expected) in [
+        ("same -p 2", "same -p 2", 0),
+        ("plain", "plain", 0),
+        ("other -p 2", "other -p 3", 1),
+        ("wider", "wider -p 3", 1),
+        ("table", "table cleanup.policy=compact", 1),
+    ] {
         let (code, output) = race(
             &user,
             "request CreateTopics",
-            &format!("kt topics create {topic} -p 2"),
-            &format!("kt topics create {topic} -p {partitions}"),
+            &format!("kt topics create {request}"),
+            &format!("kt topics create {other_request}"),
         );
 
-        assert_eq!(code, expected, "{output}");
+        assert_eq!(code, expected, "{request}: {output}");
     }
 }
 
