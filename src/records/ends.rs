@@ -15,6 +15,15 @@ const OFFSETS_AT_END: i64 = 8;
 /// A broker sends the first batch even if it is larger.
 const FETCH_BYTES: &str = "65536";
 
+/// The name of the empty header that `kt datagen` gives its records.
+pub const DATAGEN_HEADER: &str = "kt-datagen";
+
+pub fn is_from_datagen(record: &Record<'_>) -> bool {
+    let mut headers = record.headers;
+
+    headers.any(|header| header.key == DATAGEN_HEADER.as_bytes())
+}
+
 /// The offsets that each partition has.
 pub type Extents = BTreeMap<TopicPartition, Range<i64>>;
 

@@ -22,7 +22,7 @@ const LOOKUP_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A writer of made-up records.
 pub struct Test {
-    /// Whether a record is from an earlier test of this kind.
+    /// Whether a record is from an earlier performance test.
     pub is_own: Box<dyn Fn(&Record<'_>) -> bool + Send + Sync>,
     /// Whether the records are arbitrary bytes, which fit no schema.
     pub is_unstructured: bool,
@@ -57,6 +57,8 @@ impl Test {
             Author::Test
         } else if self.is_unstructured && needs_schema {
             Author::Serializer
+        } else if ends::is_from_datagen(record) {
+            Author::Test
         } else {
             Author::Other
         }

@@ -28,7 +28,7 @@ mod write;
 pub use generator::{Clock, Generator, Made, Options};
 pub use part::Model;
 pub use setting::{Header, KeyField, Rule, Setting};
-pub use write::{Pace, is_generated, write};
+pub use write::{Pace, write};
 
 /// The same on all platforms.
 type Random = rand::rngs::Xoshiro256PlusPlus;

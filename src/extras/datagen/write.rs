@@ -4,22 +4,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kt_client::producer::{Destination, OnRefusal, Outbox, Outgoing, Producer};
-use kt_formats::record::Record;
+use kt_records::ends::DATAGEN_HEADER;
 use tokio::time::Instant;
 
 use crate::{Generator, Result, invalid};
 
 const ROUND_RECORDS: u64 = 20_000;
 const ROUND_BYTES: usize = 4 << 20;
-
-/// The name of the empty header by which a later run tells generated records from those of an application.
-const MARK: &str = "kt-datagen";
-
-pub fn is_generated(record: &Record<'_>) -> bool {
-    let mut headers = record.headers;
-
-    headers.any(|header| header.key == MARK.as_bytes())
-}
 
 /// How many records are due, and when.
 #[derive(Debug)]
@@ -61,7 +52,7 @@ fn fill(generator: &mut Generator, outbox: &mut Outbox, to: &Destination, most: 
     let (mut count, mut bytes) = (0, 0);
     while count < most && bytes < ROUND_BYTES {
         let made = generator.make()?;
-        let headers = made.headers().chain([(MARK, &[][..])]);
+        let headers = made.headers().chain([(DATAGEN_HEADER, &[][..])]);
         let headers: Vec<_> = headers.map(|(name, value)| (name, Some(value))).collect();
         outbox.add(
             to,

@@ -174,8 +174,10 @@ impl Checks {
             return false;
         }
 
-        let are_generated = ends::sample(&self.props, extents, LOOKUP_TIMEOUT, is_generated).await;
-        are_generated.contains(&false)
+        let is_of_test = |record: &Record<'_>| is_generated(record) || ends::is_from_datagen(record);
+        let are_of_tests = ends::sample(&self.props, extents, LOOKUP_TIMEOUT, is_of_test).await;
+
+        are_of_tests.contains(&false)
     }
 }
 

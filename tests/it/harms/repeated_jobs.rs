@@ -102,6 +102,17 @@ fn a_benchmark_runs_after_a_reset_and_beside_another_test() {
 }
 
 #[test]
+fn generated_data_and_performance_tests_share_a_topic_beside_a_consumer() {
+    let (user, _broker) = User::with_broker("--topic t");
+    let generate = r#"kt datagen t --sample '{"a":1}' -n 5"#;
+    user.succeed(&format!("{generate} && kt consume t -g app -n 1"));
+
+    user.succeed("kt perf-test consumer t -n 1 --group app");
+    user.succeed("kt consume t -g other -n 1 && kt perf-test producer t -n 5");
+    user.succeed(generate);
+}
+
+#[test]
 fn advice_reaches_the_cluster_of_the_command() {
     let (tested, _tested) = User::with_broker("--topic orders");
     let (user, _usual) = User::with_broker("");
