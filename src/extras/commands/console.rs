@@ -192,7 +192,7 @@ fn cluster(choice: &Choice, contexts: &Contexts, has_yes: bool) -> CliResult<Clu
 /// The cluster that any command would use comes first. Unless the command line has named it, the other contexts follow.
 fn clusters(ui: &mut Ui, session: &Session) -> CliResult<Vec<Cluster>> {
     let server = session.options();
-    let choice = session.choose(ui)?;
+    let choice = session.choose(ui)?.also_reading(|key| key == "partitioner");
     let contexts = Contexts::load()?;
     let mut first = cluster(&choice, &contexts, server.has_yes())?;
     // The environment names only one registry and one set of workers.

@@ -35,10 +35,24 @@ fn a_replay_does_not_split_the_keys_of_another_partitioner() {
     user.succeed("seq -f 'new%g:v' 10 | kt produce dlq -K :");
 
     for option in ["--dry-run", ""] {
-        user.fail(&format!("kt dead-letters resend dlq --to other {option}"), "split-keys");
+        user.fail(
+            &format!("kt dead-letters resend dlq --to other {option}"),
+            "-X partitioner=consistent_random",
+        );
     }
     user.succeed("kt expect other --count 40");
-    user.succeed("kt dead-letters resend dlq --to java && kt expect java --count 50");
+
+    let advised = user.run("kt dead-letters resend dlq --to other -X partitioner=consistent_random");
+    assert!(
+        advised.exit == 0 && !advised.err().contains("no effect"),
+        "{}",
+        advised.err()
+    );
+    user.succeed("seq -f 'new%g:w' 10 | kt produce other -K : -X partitioner=consistent_random");
+    assert_eq!(user.succeed(r"kt consume other -f '%k %p\n' | sort -u | wc -l"), "50\n");
+
+    user.succeed("kt consume dlq -o jsonl | kt produce second --input-format jsonl");
+    user.succeed("kt dead-letters resend second --to java && kt expect java --count 50");
 }
 
 #[test]

@@ -112,7 +112,7 @@ impl Verb for Args {
     }
 
     async fn run(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
-        let choice = session.choose(ui)?;
+        let choice = session.choose(ui)?.also_reading(|key| key == "partitioner");
         let inputs = Inputs::find(&request, choice.props())?;
         let models = inputs.models(false)?;
 

@@ -102,7 +102,7 @@ impl SurveyArgs {
 impl Query {
     /// Reads the dead letters, and prints the notes about them.
     pub async fn run(mut self, ui: &mut Ui, session: &Session, access: Access) -> CliResult<Survey> {
-        let choice = session.choose(ui)?;
+        let choice = session.choose(ui)?.also_reading(|key| key == "partitioner");
         self.letters.selection.decoders = reading::selection(ui, &self.formats, choice.props())?.decoders;
         self.letters.overwrites_newer = !ui.consent().checks(HarmId::OVERWRITTEN_VALUES);
 

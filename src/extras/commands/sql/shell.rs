@@ -78,7 +78,7 @@ async fn run_script(ui: &mut Ui, session: &Session, args: &Args, script: &str) -
 
 impl Shell {
     fn open(ui: &mut Ui, session: &Session, args: &Args, is_prompt: bool) -> CliResult<Self> {
-        let mut choice = session.choose(ui)?;
+        let mut choice = session.choose(ui)?.also_reading(|key| key == "partitioner");
         if is_prompt {
             // A cluster that is away fails a statement, and not the session.
             choice = choice.waiting_by_itself();

@@ -3,7 +3,7 @@
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
-use kt_client::producer::partition_of;
+use kt_client::producer::KeyPlacement;
 use kt_formats::TopicPartition;
 use kt_formats::check::Truth;
 use kt_records::{Received, Selection, SelectionError};
@@ -118,6 +118,8 @@ pub struct Sorter {
     pub ledger: Ledger,
     topic: String,
     origins: HashMap<String, Origin>,
+    /// For the letters whose headers name no partition.
+    key_placement: KeyPlacement,
     pub evidence: Evidence,
     /// The records that a dead letter has been chosen for in this pass.
     pub claimed: BTreeSet<Original>,
@@ -155,6 +157,7 @@ impl Sorter {
             ledger,
             topic: source.topic.clone(),
             origins,
+            key_placement: KeyPlacement::of(&source.admin.connect_config().props)?,
         })
     }
 
@@ -317,11 +320,8 @@ impl Sorter {
         let named = told
             .partition
             .filter(|number| is_origin && (*number as usize) < topic.partitions);
-        let number = match (named, r.key) {
-            (Some(number), _) => number,
-            (_, Some(key)) => partition_of(key, topic.partitions) as i32,
-            (_, None) => r.partition % topic.partitions as i32,
-        };
+        let by_key = || i32::try_from(self.key_placement.partition(r.key, topic.partitions)?).ok();
+        let number = named.or_else(by_key).unwrap_or(r.partition % topic.partitions as i32);
 
         Ok(Address {
             partition: TopicPartition::new(topic.name.clone(), number),

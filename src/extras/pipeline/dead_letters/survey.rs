@@ -143,7 +143,6 @@ impl Survey {
                     .entry(to.partition.topic.to_string())
                     .or_default()
                     .push_placed(Outline {
-                        partition: Some(to.partition.partition),
                         key: r.key,
                         // One byte tells a value from a tombstone.
                         value: &value[..value.len().min(1)],
