@@ -328,7 +328,11 @@ impl Erasure {
             }
         }
 
-        notes.push(format!("note: {}", Removal::of(&self.limits)));
+        if self.found.as_ref().is_some_and(|found| found.partitions.is_empty()) {
+            notes.push("wrote a tombstone, which does not erase the key in its other encoding".to_owned());
+        } else {
+            notes.push(format!("note: {}", Removal::of(&self.limits)));
+        }
         notes
     }
 

@@ -236,9 +236,9 @@ impl KeyHomes {
                 self.partitions
             ),
             format!(
-                "export the topic with 'kt consume -o jsonl', and import that into a new one with 'kt produce \
-                 --input-format jsonl --ignore-partitions'. Or send each key by itself to its old partition, which is \
-                 '-p {old_home}' for the first that was refused"
+                "export the topic with 'kt consume -o jsonl', create a new one with cleanup.policy=compact, and \
+                 import with 'kt produce --input-format jsonl --ignore-partitions'. Or send each key by itself to its \
+                 old partition, which is '-p {old_home}' for the first that was refused"
             ),
         ))
     }
