@@ -18,13 +18,9 @@ pub enum Payload {
 }
 
 impl Payload {
-    /// Whether an earlier run of the same test can have written this value.
-    pub fn includes(&self, value: &[u8]) -> bool {
-        match self {
-            Self::Random(size) => value.len() == *size && value.iter().all(u8::is_ascii_uppercase),
-            Self::Chosen(all) => all.iter().any(|payload| payload == value),
-            Self::Monotonic => !value.is_empty() && value.iter().all(u8::is_ascii_digit),
-        }
+    /// Whether the values show that a test has written them. If not, only [`TEST_HEADER`] can.
+    pub fn is_recognizable(&self) -> bool {
+        matches!(self, Self::Random(size) if *size >= UNMISTAKABLE_LETTERS)
     }
 
     /// `None` if the values grow.
@@ -39,6 +35,8 @@ impl Payload {
 
 /// The key of the empty record with which a workload begins each partition.
 pub(crate) const READY_KEY: &[u8] = b"ready";
+/// The name of the empty header that marks the records of a test.
+pub const TEST_HEADER: &str = "kt-perf";
 /// Fewer capital letters may be a word, such as the status of an order.
 const UNMISTAKABLE_LETTERS: usize = 10;
 
@@ -52,7 +50,10 @@ pub fn is_generated(record: &Record<'_>) -> bool {
     let is_first_of_workload = record.key == Some(READY_KEY) && value.is_empty();
 
     let mut headers = record.headers;
-    is_random || is_stamped || is_first_of_workload || headers.any(|header| header.key == Stamp::HEADER.as_bytes())
+    let is_marked =
+        headers.any(|header| header.key == TEST_HEADER.as_bytes() || header.key == Stamp::HEADER.as_bytes());
+
+    is_random || is_stamped || is_first_of_workload || is_marked
 }
 
 /// How many letters to generate in advance: more than any codec looks back within a batch.

@@ -29,6 +29,8 @@ pub struct Test {
     pub header_key: usize,
     /// `None`: null.
     pub header_value: Option<usize>,
+    /// One more header, after those.
+    pub mark: Option<(String, Vec<u8>)>,
 }
 
 /// The ends of a topic's partitions. Waits up to `patience` for a topic that is new.
@@ -205,7 +207,10 @@ impl Sample {
             let name = String::from_utf8_lossy(&bytes(test.header_key)).into_owned();
             (name, test.header_value.map(&mut bytes))
         };
-        let headers = (0..test.headers).map(|_| header()).collect();
+
+        let mut headers: Vec<_> = (0..test.headers).map(|_| header()).collect();
+        headers.extend(test.mark.clone().map(|(name, value)| (name, Some(value))));
+
         Self { key, value, headers }
     }
 

@@ -54,6 +54,11 @@ impl Applications {
         self.groups.iter().find(|group| !is_unused(group, &self.survey))
     }
 
+    /// If not, groups may be missing.
+    pub fn has_all_brokers_answered(&self) -> bool {
+        self.survey.failure.is_none()
+    }
+
     /// The offsets that a group has not read yet.
     pub fn unread(&self, group: &SurveyedGroup) -> Extents {
         let unread = group.partitions.iter().filter_map(|row| {

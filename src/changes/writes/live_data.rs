@@ -4,12 +4,13 @@
 //! whose the groups.
 
 use std::collections::BTreeMap;
-use std::fmt;
 use std::time::Duration;
 
 use kt_client::admin::{AclOperation, Admin, IsolationLevel, OffsetSpec, TopicDescription};
 use kt_common::harm::{Harm, HarmId};
+use kt_common::visibility::Visibility;
 use kt_formats::TopicPartition;
+use kt_formats::check::Truth;
 use kt_formats::record::Record;
 use kt_records::decode::plausible_schema_id;
 use kt_records::ends::{self, Extents};
@@ -21,18 +22,13 @@ use crate::groups::applications::Applications;
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A writer of made-up records.
+#[derive(Debug)]
 pub struct Test {
     /// Whether a record is from an earlier performance test.
-    pub is_own: Box<dyn Fn(&Record<'_>) -> bool + Send + Sync>,
+    pub is_own: fn(&Record<'_>) -> bool,
     /// Whether the records are arbitrary bytes, which fit no schema.
     pub is_unstructured: bool,
     pub has_keys: bool,
-}
-
-impl fmt::Debug for Test {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Test").finish_non_exhaustive()
-    }
 }
 
 /// Whose a record of the topic is.
@@ -110,17 +106,38 @@ impl TargetTopic {
             return None;
         };
 
-        let found = Applications::find(admin, std::slice::from_ref(name), None).await?;
+        let found = Applications::find(admin, std::slice::from_ref(name), None).await;
+        if let Some(found) = &found
+            && let Some(group) = self.harmed_group(found).await
+        {
+            return Some(refusal(format!(
+                "topic {name} has {records}, and group {group} would get the test's records among them"
+            )));
+        }
 
+        // A user who may only write sees neither records nor groups, and must still be able to repeat a test.
+        if !authors.contains(&Author::Other) {
+            return None;
+        }
+
+        let is_listing_whole = found.is_some_and(|found| found.has_all_brokers_answered());
+        if is_listing_whole && matches!(Visibility::lists_all_groups(admin).await, Truth::Yes) {
+            return None;
+        }
+        Some(refusal(format!(
+            "topic {name} has {records}, and kt cannot list all groups that may read them"
+        )))
+    }
+
+    async fn harmed_group<'a>(&mut self, found: &'a Applications) -> Option<&'a str> {
         // A group that a reset has only put at the start may wait for its application, which must still find its records.
         let group = match found.first_used() {
-            Some(group) => &group.name,
-            None if self.drops_records_for_new_ones().await => &found.groups.first()?.name,
+            Some(group) => group,
+            None if self.drops_records_for_new_ones().await => found.groups.first()?,
             None => return None,
         };
-        Some(refusal(format!(
-            "topic {name} has {records}, and group {group} would get the test's records among them"
-        )))
+
+        Some(&group.name)
     }
 
     /// Whether the topic is compacted or has a `retention.bytes`, or may be so.

@@ -35,7 +35,7 @@ use kt_perf::threshold::Scope;
 
 use super::client::CODECS;
 use super::host::Live;
-use super::live_data::{Checks, Load};
+use super::live_data::{Checks, record_mark};
 use super::verdict::{Judging, VerdictArgs};
 use super::{
     DEFAULT_RECORD_BYTES, Defaults, Tuning, check_record_size, construction_error, prints_kafkas_lines,
@@ -189,6 +189,7 @@ impl Args {
             headers,
             header_key: self.record_header_key_size.unwrap_or(0),
             header_value: usize::try_from(self.record_header_size.unwrap_or(0)).ok(),
+            mark: None,
         };
         let acks = defaults.fill("producer-acks", self.producer_acks, "all".to_owned());
         defaults.print(ui)?;
@@ -220,7 +221,7 @@ pub(crate) struct LatencyTest {
     pub judging: Judging,
 }
 
-pub(crate) async fn run(ui: &mut Ui, session: &Session, cluster: Choice, request: LatencyTest) -> CliResult {
+pub(crate) async fn run(ui: &mut Ui, session: &Session, cluster: Choice, mut request: LatencyTest) -> CliResult {
     let typed = cluster.overrides().clone();
     let target = cluster.limiting_all_waits().open(ui, session, Access::Change)?;
 
@@ -237,13 +238,10 @@ pub(crate) async fn run(ui: &mut Ui, session: &Session, cluster: Choice, request
 
     check_record_size(record_bytes(&request.test), &producer_props)?;
     if let Some(checks) = Checks::connect(ui, &props).await {
-        let payload = Payload::Random(request.test.value);
-        let load = Load {
-            values: &payload,
-            has_keys: request.test.key > 0,
-        };
-        checks.before_writing(&request.test.topic, &load).await?;
+        let has_keys = request.test.key > 0;
+        checks.before_writing(&request.test.topic, has_keys).await?;
     }
+    request.test.mark = record_mark(ui, &Payload::Random(request.test.value));
 
     let run_once = async |ui: &mut Ui| measure(ui, &target, &props, &request).await;
     request.judging.run(ui, run_once).await

@@ -1,7 +1,6 @@
 //! Keeps a test away from the data and the groups of applications.
 //!
-//! A test that writes passes the [`WriteGate`]. One that reads must not take records from an application's group. A lookup
-//! that fails or lacks a permission finds no harm.
+//! A test that writes passes the [`WriteGate`]. One that reads must not take records from an application's group.
 
 use std::time::Duration;
 
@@ -19,7 +18,7 @@ use kt_formats::record::Record;
 use kt_formats::wire::ErrorCode;
 use kt_frame::{CliResult, Ui};
 use kt_java::perf_clients;
-use kt_perf::payloads::{Payload, is_generated};
+use kt_perf::payloads::{Payload, TEST_HEADER, is_generated};
 use kt_records::ends;
 
 use super::new_topic::MissingTopic;
@@ -27,11 +26,12 @@ use super::new_topic::MissingTopic;
 /// For each lookup, once the cluster has responded. The test itself reports a broker that is down.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// What a test writes.
-#[derive(Debug)]
-pub(super) struct Load<'a> {
-    pub values: &'a Payload,
-    pub has_keys: bool,
+/// The header that lets later tests recognize these records. Values that look like an application's need it, because a
+/// payload file may be a dump of the topic.
+pub(super) fn record_mark(ui: &Ui, values: &Payload) -> Option<(String, Vec<u8>)> {
+    let is_needed = ui.dialect().has_safeguards() && !values.is_recognizable();
+
+    is_needed.then(|| (TEST_HEADER.to_owned(), Vec::new()))
 }
 
 /// Lets other tests recognize a member that has the user's `client.id`. That id stays, because quotas go by it.
@@ -73,29 +73,26 @@ impl Checks {
     }
 
     /// Refuses a load that would harm the topic. Returns the topic if the test is about to create it.
-    pub async fn before_writing(&self, name: &str, load: &Load<'_>) -> CliResult<Option<MissingTopic>> {
-        let values = load.values.clone();
-        let is_own =
-            move |record: &Record<'_>| is_generated(record) || values.includes(record.value.unwrap_or_default());
+    pub async fn before_writing(&self, name: &str, has_keys: bool) -> CliResult<Option<MissingTopic>> {
         let writer = Writer {
             test: Some(Test {
-                is_own: Box::new(is_own),
+                is_own: is_generated,
                 is_unstructured: true,
-                has_keys: load.has_keys,
+                has_keys,
             }),
             ..Writer::default()
         };
 
         let mut gate = WriteGate::new(&self.admin, name, writer, self.consent.clone());
         #[cfg(feature = "schemas")]
-        self.look_for_subjects(&mut gate, load);
+        self.look_for_subjects(&mut gate, has_keys);
         gate.admit_topic().await?;
 
         Ok(gate.is_topic_missing().then(|| MissingTopic::new(&self.admin, name)))
     }
 
     #[cfg(feature = "schemas")]
-    fn look_for_subjects(&self, gate: &mut WriteGate, load: &Load<'_>) {
+    fn look_for_subjects(&self, gate: &mut WriteGate, has_keys: bool) {
         use kt_frame::records::registry;
         use kt_records::path::Part;
 
@@ -105,7 +102,7 @@ impl Checks {
         let mut props = self.props.clone();
         props.set(registry::URL, url);
 
-        let parts: &[Part] = if load.has_keys {
+        let parts: &[Part] = if has_keys {
             &[Part::Value, Part::Key]
         } else {
             &[Part::Value]

@@ -25,7 +25,7 @@ use kt_perf::threshold::Scope;
 use kt_perf::workload::describe_rates;
 
 use super::host::Live;
-use super::live_data::{Checks, Load};
+use super::live_data::{Checks, record_mark};
 use super::load::LoadArgs;
 use super::new_topic::MissingTopic;
 use super::sending::SendingArgs;
@@ -353,12 +353,16 @@ pub(crate) async fn run(ui: &mut Ui, plan: Plan, conduct: Conduct) -> CliResult 
 
     // Invalid properties are reported without a cluster.
     library.check_producer(&props).map_err(test_failed)?;
+    let has_keys = conduct.options.keys.count().is_some();
     let missing = match Checks::connect(ui, &props).await {
-        Some(checks) => checks.before_writing(&plan.topic, &load(&plan, &conduct)).await?,
+        Some(checks) => checks.before_writing(&plan.topic, has_keys).await?,
         None => None,
     };
 
-    let test = ProducerTest::new(plan, conduct.options.clone()).map_err(test_failed)?;
+    let mut options = conduct.options.clone();
+    options.headers.extend(record_mark(ui, &plan.payload));
+
+    let test = ProducerTest::new(plan, options).map_err(test_failed)?;
     let stop = conduct.on_signal.stop();
 
     let run_once = async |ui: &mut Ui| {
@@ -392,13 +396,6 @@ pub(crate) async fn run(ui: &mut Ui, plan: Plan, conduct: Conduct) -> CliResult 
     let end = conduct.judging.run(ui, run_once).await;
 
     end.and(MissingTopic::report_if_created(missing, ui).await)
-}
-
-fn load<'a>(plan: &'a Plan, conduct: &Conduct) -> Load<'a> {
-    Load {
-        values: &plan.payload,
-        has_keys: conduct.options.keys.count().is_some(),
-    }
 }
 
 /// The options that shape the load.

@@ -97,8 +97,31 @@ fn a_benchmark_runs_after_a_reset_and_beside_another_test() {
     let second = user.run(&format!("{} --duration 100ms", test("shared")));
     assert!(!second.err().contains("test-on-live-data"), "{}", second.err());
 
+    user.succeed("kt produce t < payloads");
     user.succeed("kt consume t -g app -n 1 && kt groups reset app --topic t --to-earliest --execute");
     user.fail(&test("app"), "--accept test-on-live-data");
+}
+
+#[test]
+fn a_test_knows_its_records_by_their_mark_and_not_by_its_payload() {
+    let (user, _broker) = User::with_broker("--topic orders:1 --topic load:1");
+    user.succeed("seq 5 | tee dump | kt produce orders && kt consume orders -g billing -n 1");
+    user.succeed("kt perf-test producer load -n 5 --payload-file dump && kt consume load -g billing -n 1");
+
+    for values in ["--payload-file dump", "--payload-monotonic"] {
+        user.fail(&format!("kt perf-test producer orders -n 5 {values}"), "group billing");
+    }
+    assert_eq!(user.succeed("kt get-offsets --topic orders").trim(), "orders:0:5");
+
+    for test in [
+        "producer load -n 5 --payload-monotonic",
+        "producer load -n 5 --record-size 2",
+        "e2e-latency load -n 2 --record-size 2",
+        "run --topic load -n 5 --groups 0 --payload-file dump",
+        "producer load -n 5",
+    ] {
+        user.succeed(&format!("kt perf-test {test}"));
+    }
 }
 
 #[test]

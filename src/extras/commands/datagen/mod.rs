@@ -136,7 +136,7 @@ impl Verb for Args {
         let writer = Writer {
             creation_timeout,
             test: Some(Test {
-                is_own: Box::new(kt_perf::payloads::is_generated),
+                is_own: kt_perf::payloads::is_generated,
                 is_unstructured: false,
                 has_keys: options.keys != Some(0),
             }),
