@@ -276,6 +276,16 @@ pub struct Edit {
 }
 
 impl Edit {
+    /// Whether even a first attempt would be rejected, because the cluster is already in the requested state.
+    pub(super) fn is_bound_to_fail(&self) -> bool {
+        let creates_existing_topic = matches!(
+            (&self.thing, &self.before, &self.after),
+            (Resource::Topic { .. }, State::Is(_), State::Is(_))
+        );
+
+        creates_existing_topic || !self.is_change()
+    }
+
     /// `before` is `None` if it could not be read.
     pub fn new(thing: Resource, before: Option<State>, after: State) -> Self {
         let before = before.unwrap_or(State::Unknown);

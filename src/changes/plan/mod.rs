@@ -286,16 +286,26 @@ impl<C: Change> Plan<C> {
 
     async fn send(&self, admin: &Admin) -> Each<C::Done> {
         let mut responses = C::send(admin, &self.changes).await;
-        if self.is_declarative {
-            for (change, response) in self.changes.iter().zip(&mut responses) {
-                if let Err(e) = response
-                    && let Some(done) = change.made_already(admin, e).await
-                {
-                    *response = Ok(done);
-                }
+
+        for (index, response) in responses.iter_mut().enumerate() {
+            if let Err(e) = response
+                && (self.is_declarative || self.was_missing(index))
+                && let Some(done) = self.changes[index].made_already(admin, e).await
+            {
+                *response = Ok(done);
             }
         }
         responses
+    }
+
+    /// Whether the present shows that the change had not been made before it was sent.
+    ///
+    /// The controller rejects a request whose first attempt has succeeded. The client cannot always see that there were
+    /// two: when the controller changes, the broker that forwards the request sends it again.
+    fn was_missing(&self, index: usize) -> bool {
+        let is_needed = |edit: &Edit| edit.before != State::Unknown && !edit.is_bound_to_fail();
+
+        self.edits_of(index).iter().all(is_needed)
     }
 
     /// Makes the changes, through the client's [`Gate`] if it has one. One that fails does not stop the others.

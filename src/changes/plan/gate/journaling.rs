@@ -114,8 +114,6 @@ impl Gate {
         let unanswered_before = admin.changes().unanswered();
         let mut responses = plan.send(admin).await;
 
-        plan.accept_changes_made_already(admin, &mut responses).await;
-
         let has_lost_response = admin.changes().unanswered() > unanswered_before;
         let has_sent_anything = has_lost_response || admin.changes().answered() > answered_before;
         if has_lost_response {
@@ -270,40 +268,10 @@ fn may_be_rejected_retry(outcome: &Outcome) -> bool {
         ErrorCode::ELECTION_NOT_NEEDED,
     ];
 
-    !was_bound_to_fail(&outcome.edit) && outcome.error.as_ref().is_some_and(|e| CODES.contains(&e.code))
-}
-
-/// Whether even a first attempt would have been rejected, because the cluster was already in the requested state.
-fn was_bound_to_fail(edit: &Edit) -> bool {
-    let creates_existing_topic = matches!(
-        edit,
-        Edit {
-            thing: Resource::Topic { .. },
-            before: State::Is(_),
-            after: State::Is(_)
-        }
-    );
-    creates_existing_topic || !edit.is_change()
+    !outcome.edit.is_bound_to_fail() && outcome.error.as_ref().is_some_and(|e| CODES.contains(&e.code))
 }
 
 impl<C: Change> Plan<C> {
-    /// Turns an error into a success if the change was missing before it was sent, and is there now.
-    ///
-    /// The controller rejects a request whose first attempt has succeeded. The client cannot always see that there were
-    /// two: when the controller changes, the broker that forwards the request sends it again.
-    async fn accept_changes_made_already(&self, admin: &Admin, responses: &mut Each<C::Done>) {
-        let was_missing = |edit: &Edit| edit.before != State::Unknown && !was_bound_to_fail(edit);
-
-        for (index, response) in responses.iter_mut().enumerate() {
-            if let Err(e) = response
-                && self.edits_of(index).iter().all(was_missing)
-                && let Some(done) = self.changes[index].made_already(admin, e).await
-            {
-                *response = Ok(done);
-            }
-        }
-    }
-
     /// Completes the responses to a retry. For example, a second deletion does not list the ACLs that the first has deleted.
     fn credit_lost_requests(&self, responses: &mut Each<C::Done>) {
         for (index, response) in responses.iter_mut().enumerate() {
