@@ -22,6 +22,9 @@ use crate::topics::description::partition_sizes;
 /// So much of the records shows how well they compress. It is about one batch.
 const SAMPLE_BYTES: usize = 64 * 1024;
 
+/// The default of `log.retention.check.interval.ms`.
+const CHECK_INTERVAL_MS: i64 = 5 * 60 * 1000;
+
 pub(super) const RETENTION_MS: &str = "retention.ms";
 const RETENTION_BYTES: &str = "retention.bytes";
 
@@ -262,9 +265,10 @@ impl TargetTopic {
         Some(self.harm_of_limit(HarmId::EXPIRED_RECORDS, effect, RETENTION_MS))
     }
 
-    /// Finds the partitions in which an earlier record, which has not expired, keeps the new ones.
+    /// Finds the partitions in which an earlier record keeps the new ones, because it outlives Kafka's next check.
     async fn find_unexpired(&mut self, retention: &mut Retention, retention_ms: i64) {
-        let unexpired = OffsetSpec::Timestamp((now_ms() - retention_ms).max(0));
+        let margin_ms = CHECK_INTERVAL_MS.min(retention_ms / 2);
+        let unexpired = OffsetSpec::Timestamp((now_ms() - retention_ms + margin_ms).max(0));
 
         let mut lookups = Vec::new();
         for (number, log) in (0..).zip(&mut retention.logs) {

@@ -111,6 +111,14 @@ fn a_newer_record_keeps_the_expired_ones_of_its_segment() {
         let line = format!("cat {files} | kt produce alone --input-format jsonl");
         user.fail(&line, "older than the retention.ms");
     }
+
+    // This one keeps nothing beyond Kafka's next check.
+    user.write("expiring", record(now_ms - 3_600_000 + 240_000));
+    assert_silent(&user, "kt produce alone --input-format jsonl < expiring");
+    user.fail(
+        "kt produce alone --input-format jsonl < old",
+        "older than the retention.ms",
+    );
 }
 
 #[test]
