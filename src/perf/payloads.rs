@@ -146,13 +146,23 @@ impl Cursor {
 /// Fills the buffer with capital letters, like Kafka. One random number gives eight letters.
 fn fill_letters(buffer: &mut [u8]) {
     let mut random = SmallRng::seed_from_u64(0);
+    let (words, rest) = buffer.as_chunks_mut();
 
-    for chunk in buffer.chunks_mut(8) {
-        let bits = random.random::<u64>().to_le_bytes();
-        for (to, from) in chunk.iter_mut().zip(bits) {
-            *to = b'A' + from % 26;
-        }
+    for word in words {
+        *word = letters_of(random.random());
     }
+    rest.copy_from_slice(&letters_of(random.random())[..rest.len()]);
+}
+
+/// Scales each byte to the range of the letters. Every second one is done at a time, so that the products have room.
+fn letters_of(bits: u64) -> [u8; 8] {
+    const EVERY_SECOND: u64 = 0x00ff_00ff_00ff_00ff;
+    const FIRST_LETTERS: u64 = u64::from_le_bytes([b'A'; 8]);
+
+    let even = (((bits & EVERY_SECOND) * 26) >> 8) & EVERY_SECOND;
+    let odd = (((bits >> 8) & EVERY_SECOND) * 26) & !EVERY_SECOND;
+
+    ((even | odd) + FIRST_LETTERS).to_le_bytes()
 }
 
 #[cfg(test)]
