@@ -9,6 +9,12 @@
 //! `settings` (client properties), `ops` (the library under the commands), `changes` (moves, undo and apply), `lag`, `jmx`,
 //! `dispatch` (the spellings of all commands), `layout` (the product needs no extra), `interop`
 //! (other clients), `pipeline` (expect, datagen, dead letters, analyze), `reach` (tunnels and `kt proxy`) and `manual` (the examples of the docs).
+//!
+//! The subjects of the extras need the feature `extra-tests`, which tests/extended turns on.
+#![cfg_attr(
+    not(feature = "extra-tests"),
+    allow(dead_code, reason = "some helpers serve only the extras")
+)]
 #![expect(clippy::disallowed_methods, reason = "tests of the producers use them directly")]
 #![allow(
     unsafe_code,
@@ -22,8 +28,11 @@ mod api;
 mod changes;
 mod cli;
 mod cluster;
+#[cfg(feature = "extra-tests")]
 mod connectors;
+#[cfg(feature = "extra-tests")]
 mod console;
+#[cfg(feature = "extra-tests")]
 mod copy;
 mod dispatch;
 #[cfg(feature = "schemas")]
@@ -43,7 +52,7 @@ mod log_directory;
 mod manual;
 mod older;
 mod ops;
-#[cfg(feature = "schemas")]
+#[cfg(feature = "extra-tests")]
 mod pipeline;
 mod promises;
 mod reach;
@@ -51,10 +60,12 @@ mod reach;
 mod records;
 mod registry;
 mod releases;
+#[cfg(feature = "extra-tests")]
 mod rest;
 mod settings;
 mod sql;
 mod support;
+#[cfg(feature = "extra-tests")]
 mod worker;
 
 use kt_test_env as _;

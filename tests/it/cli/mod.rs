@@ -1,6 +1,7 @@
 //! Tests by tool: the binary, from arguments to exit code, stdout and stderr.
 
 mod admin;
+#[cfg(feature = "extra-tests")]
 mod chaos;
 mod connecting;
 mod container;

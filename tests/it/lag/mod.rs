@@ -1,6 +1,7 @@
 //! `kt lag` and `kt monitor`, with groups that are alive.
 
 mod histories;
+#[cfg(feature = "extra-tests")]
 mod monitor;
 mod status;
 mod unknown;

@@ -3,6 +3,7 @@
 mod credentials;
 mod other_cluster;
 mod protection;
+#[cfg(feature = "extra-tests")]
 mod proxy;
 mod tunnel_failures;
 mod tunnels;

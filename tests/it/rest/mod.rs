@@ -6,16 +6,8 @@ mod produce;
 
 use serde_json::{Value, json};
 
-use crate::support::running::{Event, Running};
+use crate::support::running::{Running, announced};
 use crate::support::user::{LIMIT, User};
-
-/// Waits for a line `KEY=VALUE` of a server, and returns the value.
-pub fn announced(server: &mut Running, key: &str) -> String {
-    let start = format!("{key}=");
-    let (event, lines) = server.until(LIMIT, |line| line.starts_with(&start));
-    assert_eq!(event, Event::Line, "no {key}: {lines:?}");
-    lines[lines.len() - 1][start.len()..].to_owned()
-}
 
 /// A running proxy. Killed when dropped.
 struct Proxy {

@@ -110,3 +110,11 @@ fn forward(from: impl Read + Send + 'static, to: Sender<String>) {
             .try_for_each(|l| to.send(l))
     });
 }
+
+/// Waits for a line `KEY=VALUE` of a server, and returns the value.
+pub fn announced(server: &mut Running, key: &str) -> String {
+    let start = format!("{key}=");
+    let (event, lines) = server.until(super::user::LIMIT, |line| line.starts_with(&start));
+    assert_eq!(event, Event::Line, "no {key}: {lines:?}");
+    lines[lines.len() - 1][start.len()..].to_owned()
+}

@@ -3,10 +3,10 @@
 use serde_json::{Value, json};
 
 use super::kt_in;
-use crate::rest::announced;
 use crate::support::broker::Broker;
 use crate::support::http::ask;
 use crate::support::running::Running;
+use crate::support::running::announced;
 use crate::support::user::{LIMIT, User};
 use crate::support::{root, wait_until};
 
