@@ -70,12 +70,19 @@ impl Admin {
         }
     }
 
-    /// Returns the coordinator of each key, or `None` unless the latest listing had all the keys.
+    /// Returns the coordinator of each key, or `None` unless a recent lookup or the latest listing had all the keys.
     pub(super) fn cached_coordinators(&self, kind: CoordinatorType, keys: &[String]) -> Option<Vec<i32>> {
         // `Admin::drive` sets `leader_max_age` to zero for a retry, which must use no cached node: neither a
         // partition's leader nor a coordinator.
         if self.leader_max_age.is_zero() {
             return None;
+        }
+
+        let recent = |group: &String| self.router.cache().coordinator(group, self.leader_max_age);
+        if kind == CoordinatorType::Group
+            && let Some(brokers) = keys.iter().map(recent).collect()
+        {
+            return Some(brokers);
         }
 
         let listed = self.listed_coordinators.as_ref()?.by_type.lock();

@@ -440,7 +440,6 @@ impl Admin {
         kind: CoordinatorType,
         keys: &[String],
     ) -> Result<Lookup<String>, ApiError> {
-        // An earlier listing of all groups or transactions may have shown which broker coordinates each key.
         if let Some(brokers) = self.cached_coordinators(kind, keys) {
             let outcomes = brokers.into_iter().map(|broker| Outcome::Done(Ok(broker)));
 
@@ -465,6 +464,9 @@ impl Admin {
             Err(e) if self.tolerates(&e) => return self.find_coordinators_one_by_one(spec, kind, keys).await,
             Err(e) => return Err(e),
         };
+        if kind == CoordinatorType::Group {
+            self.router.cache().update_coordinators(&response);
+        }
 
         let outcomes = response.coordinators.iter().map(|found| {
             let outcome = coordinator_outcome(kind, &found.key, found.error_code, found.node_id.0);

@@ -3,15 +3,16 @@
 //! The cache is only used to route requests, where a stale entry is harmless because the broker responds with an error.
 //! Cached leaders route only a first attempt. Retries and the results that a command prints use fresh metadata.
 //!
-//! It has three parts: the *view*, which is the cluster's id and list of nodes; the topics with their leaders; and a
-//! *prefetched* response, which came with the first view and has the topics that the command will ask for first.
+//! It has four parts: the *view*, which is the cluster's id and list of nodes; the topics with their leaders; the
+//! coordinators of groups; and a *prefetched* response, which came with the first view and has the topics that the command will ask for first.
 
 use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use kt_formats::wire::ErrorCode;
 use kt_formats::wire::api::ApiKey;
-use kt_formats::wire::messages::{DescribeConfigsResponse, MetadataResponse};
+use kt_formats::wire::messages::{DescribeConfigsResponse, FindCoordinatorResponse, MetadataResponse};
 use parking_lot::Mutex;
 
 use super::metadata::{self, Answer, Prefetch, Topic};
@@ -50,6 +51,8 @@ struct State {
     /// bootstrap servers are gone.
     last_view: Option<Arc<View>>,
     topics: HashMap<Arc<str>, Received<Arc<Topic>>>,
+    /// By group id.
+    coordinators: HashMap<String, Received<i32>>,
     prefetched: Option<(Prefetch, Received<MetadataResponse>)>,
     prefetched_configs: Option<Received<DescribeConfigsResponse>>,
 }
@@ -78,6 +81,7 @@ impl MetadataCache {
         let previous = state.last_view.replace(view.clone());
         if previous.is_some_and(|previous| previous.cluster_id != view.cluster_id) {
             state.topics.clear();
+            state.coordinators.clear();
         }
     }
 
@@ -110,6 +114,29 @@ impl MetadataCache {
 
     pub fn invalidate_topic(&self, name: &str) {
         self.0.lock().topics.remove(name);
+    }
+
+    pub fn coordinator(&self, group: &str, max_age: Duration) -> Option<i32> {
+        let state = self.0.lock();
+        let found = state.coordinators.get(group)?;
+
+        found.is_within(max_age).then_some(found.value)
+    }
+
+    /// Caches the groups that have a coordinator in the response, and drops the others.
+    pub fn update_coordinators(&self, response: &FindCoordinatorResponse) {
+        let coordinators = &mut self.0.lock().coordinators;
+        if coordinators.len() + response.coordinators.len() > coordinators.capacity() {
+            coordinators.retain(|_, found| found.is_within(RECENT));
+        }
+
+        for found in &response.coordinators {
+            if found.error_code == ErrorCode::NONE.code() {
+                coordinators.insert(found.key.to_string(), Received::now(found.node_id.0));
+            } else {
+                coordinators.remove(found.key.as_str());
+            }
+        }
     }
 
     /// Drops the topics if a request of this API may have changed them.
