@@ -278,7 +278,7 @@ impl Admin {
         Ok(listings.collect())
     }
 
-    /// Kafka: `describeConsumerGroups`. Tries ConsumerGroupDescribe, then DescribeGroups for groups it does not find.
+    /// Kafka: `describeConsumerGroups`. DescribeGroups serves for the groups that ConsumerGroupDescribe does not find.
     #[boxed]
     pub async fn describe_consumer_groups(&self, groups: &[String]) -> Items<String, GroupDescription> {
         let mut described = without_subscriptions(self.describe_subscriptions(groups).await);
@@ -301,14 +301,24 @@ impl Admin {
         .await
     }
 
-    /// Describes groups at one coordinator. Like Kafka's client, it tries ConsumerGroupDescribe first, and the classic
-    /// DescribeGroups for the groups that are left.
+    /// Describes groups at one coordinator. As in Kafka's client, ConsumerGroupDescribe decides first, and the classic
+    /// DescribeGroups for the groups that are left. Both are sent together, which saves a classic group a round trip.
     async fn describe_with_either_api(
         &self,
         spec: CallSpec,
         groups: &[String],
     ) -> NodeOutcomes<String, WithSubscription> {
-        let modern_outcomes = match self.send_consumer_group_describe(spec, groups).await {
+        let classic_spec = CallSpec {
+            name: "describeConsumerGroups(api=DESCRIBE_GROUPS)",
+            ..spec
+        };
+        let consumers_only = true;
+        let (modern, classic) = tokio::join!(
+            self.send_consumer_group_describe(spec, groups),
+            self.send_describe_groups(classic_spec, groups, consumers_only)
+        );
+
+        let modern_outcomes = match modern {
             Ok(outcomes) => outcomes,
             // The broker is too old for ConsumerGroupDescribe, so all groups are left for the classic request.
             Err(e) if self.tolerates(&e) => Vec::new(),
@@ -329,18 +339,12 @@ impl Admin {
             }
         }
 
-        let settled: indexmap::IndexSet<&String> = outcomes.iter().map(|(id, _)| id).collect();
-        let remaining: Vec<String> = groups.iter().filter(|id| !settled.contains(id)).cloned().collect();
-        if remaining.is_empty() {
+        let settled: indexmap::IndexSet<String> = outcomes.iter().map(|(id, _)| id.clone()).collect();
+        if groups.iter().all(|id| settled.contains(id)) {
             return Ok(outcomes);
         }
 
-        let spec = CallSpec {
-            name: "describeConsumerGroups(api=DESCRIBE_GROUPS)",
-            ..spec
-        };
-        let consumers_only = true;
-        for (id, mut outcome) in self.send_describe_groups(spec, &remaining, consumers_only).await? {
+        for (id, mut outcome) in classic?.into_iter().filter(|(id, _)| !settled.contains(id)) {
             // If neither API knows the group, the first error has the more informative message.
             if let Outcome::Done(Err(e)) = &mut outcome
                 && e.code == ErrorCode::GROUP_ID_NOT_FOUND
