@@ -70,6 +70,14 @@ impl Kinship {
 
 /// Requests the metadata of these topics, or of all topics. Never causes a topic to be created.
 pub async fn metadata(admin: &Admin, names: Option<&BTreeSet<String>>) -> Result<MetadataResponse, ApiError> {
+    if let Some(names) = names {
+        let names: Vec<&str> = names.iter().map(String::as_str).collect();
+
+        if let Some(known) = admin.known_metadata("metadata", &names).await? {
+            return Ok(known);
+        }
+    }
+
     let topic = |name: &String| {
         let name = TopicName(StrBytes::from_string(name.clone()));
         MetadataRequestTopic::default().with_name(Some(name))

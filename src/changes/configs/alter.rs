@@ -332,5 +332,6 @@ pub async fn wait_for_broker(
 
         front.progress(Progress::WaitingForBroker(id));
         backoff.wait().await;
+        admin.forget_readings();
     }
 }

@@ -296,6 +296,7 @@ pub(crate) async fn watch(
 
         if !watcher.groups.is_empty() {
             sleep(POLL_INTERVAL).await;
+            admin.forget_readings();
         }
     }
 

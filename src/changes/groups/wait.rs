@@ -58,5 +58,6 @@ pub async fn wait_until_inactive(
 
         front.progress(Progress::WaitingForMembers(&active));
         sleep(POLL_INTERVAL).await;
+        admin.forget_readings();
     }
 }

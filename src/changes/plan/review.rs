@@ -192,6 +192,7 @@ impl Gate {
         self.review.reviewer.lock().protection = None;
         self.set_loss_known(is_final);
 
+        admin.forget_readings();
         let mut differences = seen.differences(&seen.read_again(admin).await?, &topics);
         if differences.is_empty() {
             differences = losses::grown_since(admin, &lossy_edits, &losses).await;

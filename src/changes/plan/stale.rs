@@ -3,7 +3,8 @@
 //! `before` and `after`.
 //!
 //! A name does not identify a cluster or a topic, because either can be created again. So a plan records the cluster
-//! id, the topic ids and the old values, and reads them again just before it is sent. Kafka has no compare-and-set, so
+//! id, the topic ids and the old values, and reads them again just before it is sent. A command that has asked no
+//! question has only just read them, and its client repeats those responses. Kafka has no compare-and-set, so
 //! another client can still make a change between this check and the update.
 
 use std::collections::{BTreeSet, HashMap};
@@ -95,6 +96,12 @@ impl<C: Change> Plan<C> {
     pub(super) async fn differences(&self, admin: &Admin) -> Vec<String> {
         let planned_edits = self.edits();
 
+        // A question may have been open for long.
+        let may_have_paused = Gate::asks(admin);
+        if may_have_paused {
+            admin.forget_readings();
+        }
+
         if let Some(identity) = &self.identity {
             let identity_differences = match identity.read_again(admin).await {
                 Ok(now) => identity.differences(&now, &topics_of(&planned_edits)),
@@ -108,8 +115,7 @@ impl<C: Change> Plan<C> {
             }
         }
 
-        // A question may have been open for long.
-        if self.is_present_fresh && !Gate::asks(admin) {
+        if self.is_present_fresh && !may_have_paused {
             return Vec::new();
         }
 

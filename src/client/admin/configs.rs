@@ -283,7 +283,11 @@ impl Admin {
                 .with_include_synonyms(options.include_synonyms)
                 .with_include_documentation(options.include_documentation && version >= 3)
         };
-        let response = match self.request("describeConfigs", target, make, |_| Verdict::Done).await {
+        let response = match self.known_configs(&resources, options).await.transpose() {
+            Some(known) => known,
+            None => self.request("describeConfigs", target, make, |_| Verdict::Done).await,
+        };
+        let response = match response {
             Ok(response) => response,
             Err(e) => return fail_all(resources, &e),
         };

@@ -362,6 +362,10 @@ impl Admin {
                 progress.record_response(node, keys, response);
             }
 
+            if !progress.failures.is_empty() {
+                self.forget_readings();
+            }
+
             // Step 3: decide whether to retry. Cached nodes may be out of date, so their errors do not count as an
             // attempt and need no backoff, unless the round has already taken as long as a request may.
             let has_timed_out = started.elapsed() >= self.request_timeout() || Instant::now() >= request_spec.deadline;
@@ -419,6 +423,8 @@ impl Admin {
         keys: &[TopicPartition],
         unknown_topics: UnknownTopics,
     ) -> Result<Lookup<TopicPartition>, ApiError> {
+        // The first response of a command may have the leaders.
+        self.view(&spec).await?;
         if let Some(cached) = self.cached_leaders(keys) {
             return Ok(cached);
         }
@@ -440,6 +446,8 @@ impl Admin {
         kind: CoordinatorType,
         keys: &[String],
     ) -> Result<Lookup<String>, ApiError> {
+        // The first response of a command may have the coordinators.
+        self.view(&spec).await?;
         if let Some(brokers) = self.cached_coordinators(kind, keys) {
             let outcomes = brokers.into_iter().map(|broker| Outcome::Done(Ok(broker)));
 

@@ -28,6 +28,7 @@ mod log_dirs;
 mod offsets;
 mod quorum;
 mod quotas;
+mod readings;
 mod reassignments;
 mod record_times;
 mod scram;

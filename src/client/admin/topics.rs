@@ -80,6 +80,7 @@ impl Admin {
     #[boxed]
     pub async fn list_topics(&self, list_internal: bool) -> Result<Vec<TopicListing>, AdminError> {
         self.brokers_only()?;
+        self.view(&self.spec("listTopics", Target::Any)).await?;
 
         // A command can prefetch the topics with the client's first request, which goes to a bootstrap server. That
         // response is only used if an advertised broker is reachable too, because the cluster would otherwise look
@@ -134,7 +135,10 @@ impl Admin {
                 .with_topics(Some(topics.collect()))
                 .with_allow_auto_topic_creation(false)
         };
-        let response = self.request("listTopics", Target::Any, make, |_| Verdict::Done).await?;
+        let response = match self.known_metadata("listTopics", names).await? {
+            Some(known) => known,
+            None => self.request("listTopics", Target::Any, make, |_| Verdict::Done).await?,
+        };
 
         let listed = response
             .topics
@@ -156,8 +160,35 @@ impl Admin {
         names: &[String],
         authorized_operations: bool,
     ) -> Items<String, TopicDescription> {
+        if let Some(known) = self.known_topics(names).await {
+            return known;
+        }
+
         self.describe_topics_limited(names, authorized_operations, PARTITION_LIMIT)
             .await
+    }
+
+    /// Describes topics without a request, if the command's first response has all of them. That has no eligible leader
+    /// replicas.
+    #[doc(hidden)]
+    #[boxed]
+    pub async fn known_topics(&self, names: &[String]) -> Option<Items<String, TopicDescription>> {
+        if names.is_empty() || self.uses_controllers() {
+            return None;
+        }
+
+        let wanted: Vec<&str> = names.iter().map(String::as_str).collect();
+        let response = match self.known_metadata("listNodes", &wanted).await {
+            Ok(response) => response?,
+            Err(e) => return Some(in_request_order(names, Err(e))),
+        };
+
+        let view = View::of(&response);
+        let described = response.topics.iter().map(|topic| {
+            ApiError::check(topic.error_code, None)?;
+            Ok(description_of_metadata(topic, &view))
+        });
+        Some(names.iter().cloned().zip(described).collect())
     }
 
     /// Like [`Self::describe_topics`], with a limit on partitions per response (`--partition-size-limit-per-response`).

@@ -12,6 +12,7 @@ use parking_lot::Mutex;
 use super::cache::MetadataCache;
 use super::node_check::Mismatches;
 use super::pool::Pool;
+use super::readings::Readings;
 use crate::config_def;
 use crate::props::Properties;
 
@@ -20,6 +21,7 @@ use crate::props::Properties;
 pub(crate) struct Cluster {
     pub(super) pool: Pool,
     pub(super) cache: MetadataCache,
+    pub(super) readings: Readings,
     /// Whether each advertised address has led to the expected broker.
     pub(super) mismatches: Mismatches,
     /// The producer id that was requested together with the first metadata, until a producer takes it.

@@ -1,8 +1,9 @@
 //! Looks up topics and the leaders of their partitions, for the consumer and the producer.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
 
+use kt_formats::topic_name;
 use kt_formats::wire::ErrorCode;
 use kt_formats::wire::messages::metadata_request::MetadataRequestTopic;
 use kt_formats::wire::messages::metadata_response::MetadataResponseTopic;
@@ -18,6 +19,8 @@ use crate::error::ApiError;
 pub(crate) const FIRST_WITH_CREATION_FLAG: i16 = 4;
 /// The first Metadata version with a topic's authorized operations (KIP-430).
 const FIRST_WITH_OPERATIONS: i16 = 8;
+/// The first Metadata version with topic ids, which came with Kafka 2.8.
+const FIRST_WITH_IDS: i16 = 10;
 
 /// Whether two topic ids prove that the topics differ. A nil id proves nothing: brokers before Kafka 2.8 send no ids.
 pub fn is_other_topic(id: Uuid, other_id: Uuid) -> bool {
@@ -88,12 +91,84 @@ impl TopicScope<'_> {
     }
 }
 
+/// The topics and groups that a command line names.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Named {
+    topics: BTreeSet<Arc<str>>,
+    pub(super) has_configs: bool,
+    has_offsets_topic: bool,
+    pub(super) groups: Vec<String>,
+}
+
+impl Named {
+    /// More names may need several requests, which the command pages itself.
+    const MAX_NAMES: usize = 100;
+
+    /// Leaves out patterns, and any other text that cannot be a topic's name.
+    pub fn topics(names: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
+        let legal = names
+            .into_iter()
+            .filter(|name| crate::topic_name::is_legal(name.as_ref()));
+
+        Self {
+            topics: legal.take(Self::MAX_NAMES).map(|name| name.as_ref().into()).collect(),
+            ..Self::default()
+        }
+    }
+
+    /// Only for a command that would read the topics' configs anyway, because a denied request shows up in audit logs.
+    #[must_use]
+    pub fn with_configs_if(self, has_configs: bool) -> Self {
+        Self { has_configs, ..self }
+    }
+
+    /// Adds `__consumer_offsets`, by whose id a plan recognizes its cluster.
+    #[must_use]
+    pub fn with_offsets_topic_if(self, has_offsets_topic: bool) -> Self {
+        Self {
+            has_offsets_topic,
+            ..self
+        }
+    }
+
+    #[must_use]
+    pub fn with_groups(self, groups: impl IntoIterator<Item = impl Into<String>>) -> Self {
+        Self {
+            groups: groups.into_iter().take(Self::MAX_NAMES).map(Into::into).collect(),
+            ..self
+        }
+    }
+
+    pub(super) fn topic_names(&self) -> impl Iterator<Item = &Arc<str>> {
+        self.topics.iter()
+    }
+
+    fn request(&self, version: i16) -> MetadataRequest {
+        // Brokers without topic ids create an internal topic when a request names it.
+        if version < FIRST_WITH_IDS {
+            return TopicScope::Named(&[]).request(version);
+        }
+
+        let mut names = self.topics.clone();
+        if self.has_offsets_topic {
+            names.insert(topic_name::GROUP_METADATA.into());
+        }
+
+        let names: Vec<_> = names.into_iter().collect();
+        TopicScope::Named(&names)
+            .request(version)
+            .with_include_topic_authorized_operations(true)
+    }
+}
+
 /// The metadata that a command will need first. The client requests it together with the list of brokers, which saves a
 /// round trip.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Prefetch {
     AllTopics,
+    /// For a client of [`Admin::reading_once`].
+    Named(Named),
     Topic(Arc<str>),
     /// A topic, and a producer id if the producer is idempotent.
     Producer {
@@ -110,6 +185,7 @@ pub enum Prefetch {
 impl Prefetch {
     pub(super) fn request(&self, version: i16) -> MetadataRequest {
         let scope = match self {
+            Self::Named(named) => return named.request(version),
             Self::AllTopics => TopicScope::All,
             Self::Topic(topic) | Self::Producer { topic, .. } | Self::ProducerOfKeys { topic, .. } => {
                 TopicScope::Named(std::slice::from_ref(topic))

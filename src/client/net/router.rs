@@ -16,6 +16,7 @@
 //! call is waiting for, so that a slow call can be explained.
 
 mod nodes;
+mod prefetch;
 #[cfg(test)]
 mod tests;
 
@@ -26,12 +27,14 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 #[doc(hidden)]
 pub use self::nodes::first_answer;
-pub(crate) use self::nodes::producer_id_request;
 use self::nodes::{Connected, Nodes};
+pub(crate) use self::prefetch::producer_id_request;
 use super::backoff::Backoff;
 use super::cache::MetadataCache;
 use super::cluster::Cluster;
 use super::cluster_id::{OnOtherCluster, other_cluster};
+use super::metadata::Prefetch;
+use super::readings::{Question, Readings};
 use crate::changes::{Changes, is_change};
 use crate::diagnostics::pending_calls::Wait;
 use crate::net::route::Route;
@@ -56,7 +59,7 @@ use kt_formats::wire::ErrorCode;
 use kt_formats::wire::frame::{self, FrameError};
 
 /// The node a call goes to.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Target {
     /// Whichever node responds first.
     Any,
@@ -112,6 +115,8 @@ pub struct Router {
     is_read_only: bool,
     /// Whether a call ends with its first failure, because the caller has a better way to retry.
     tries_once: bool,
+    /// Whether a repeated request gets the earlier response from the [`Readings`].
+    reads_once: bool,
     /// If set, calls for [`Target::Any`] go to this node.
     only_node: Option<i32>,
     /// If set, calls fail while the metadata is that of another cluster.
@@ -171,6 +176,7 @@ impl Router {
             changes: Arc::default(),
             is_read_only: false,
             tries_once: false,
+            reads_once: false,
             only_node: None,
             only_cluster: None,
             offline: None,
@@ -260,6 +266,27 @@ impl Router {
             is_read_only: true,
             ..self
         }
+    }
+
+    /// Returns a router for a command that begins now, and asks each question once.
+    pub(crate) fn reading_once(self) -> Self {
+        self.nodes.cluster.readings.begin();
+
+        Self {
+            reads_once: true,
+            ..self
+        }
+    }
+
+    /// `None` if this router has to ask the cluster. One for a single node is meant to show what that node says now.
+    pub(crate) fn readings(&self) -> Option<&Readings> {
+        let readings = &self.nodes.cluster.readings;
+
+        (self.reads_once && self.only_node.is_none() && !readings.has_ended()).then_some(readings)
+    }
+
+    pub(crate) fn forget_readings(&self) {
+        self.nodes.cluster.readings.forget();
     }
 
     /// Returns a router for requests that only validate. It neither refuses nor counts them as changes.
@@ -368,8 +395,12 @@ impl Router {
     async fn fetch_view(&self, spec: &CallSpec, outdated: Option<&Arc<View>>) -> Result<Arc<View>, ApiError> {
         let mut backoff = self.backoff().for_connecting();
 
+        // A script does not wait for a first answer, so this is its first request.
+        let is_of_admin = |prefetch: &mut Prefetch| matches!(prefetch, Prefetch::AllTopics | Prefetch::Named(_));
+        let prefetch = self.observer().0.prefetch.lock().take_if(is_of_admin);
+
         loop {
-            let refresh = until_deadline(spec.deadline, self.nodes.refresh(outdated, None));
+            let refresh = until_deadline(spec.deadline, self.nodes.refresh(outdated, prefetch.as_ref()));
 
             match self.observer().unless_given_up(refresh).await.flatten() {
                 None => return Err(ApiError::unassigned(spec.name)),
@@ -456,6 +487,7 @@ impl Router {
                 Err(Failure::Fatal(e)) => return Err(e),
             };
 
+            self.forget_readings();
             wait.explain(&error);
             attempts.wait_to_retry(error).await?;
         }
@@ -484,6 +516,13 @@ impl Router {
             .newest_version(api)
             .map_err(explain_if_too_old)
             .map_err(Failure::Fatal)?;
+
+        let question = self.question(spec, api, || encode(version, 0, ""));
+        if let Some((readings, question)) = &question
+            && let Some(response) = readings.response(question)
+        {
+            return Ok((response, version));
+        }
 
         wait.set(
             || wording::broker(node),
@@ -519,7 +558,29 @@ impl Router {
         let response = response.map_err(explain_if_too_old).map_err(Failure::of)?;
         self.observer().note_response();
 
+        if let Some((readings, question)) = question {
+            readings.add_response(question, &response);
+        }
         Ok((response, version))
+    }
+
+    /// `None` unless the response may be kept. A Fetch waits for something new.
+    fn question(
+        &self,
+        spec: &CallSpec,
+        api: ApiRange,
+        encode: impl FnOnce() -> Result<BytesMut, FrameError>,
+    ) -> Option<(&Readings, Question)> {
+        if is_change(api.key) || api.key == ApiKey::Fetch as i16 {
+            return None;
+        }
+
+        let readings = self.readings()?;
+        let question = Question {
+            target: spec.target,
+            request: encode().ok()?,
+        };
+        Some((readings, question))
     }
 
     /// Sends the request and waits for its response. A request that may change the cluster is also counted, and drops
@@ -535,6 +596,7 @@ impl Router {
             return conn.call_encoded(encode, timeouts).await;
         }
 
+        self.nodes.cluster.readings.end();
         self.changes.count_request();
         let response = conn.call_encoded(encode, timeouts).await;
         self.cache().invalidate_after(api.key);

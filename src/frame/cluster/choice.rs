@@ -520,6 +520,7 @@ impl Choice {
 
         Ok(Target {
             gate,
+            named: session.named.clone(),
             pool: session.pool(),
             ..self.into_target(dialect, access)
         })
@@ -633,6 +634,7 @@ impl Choice {
             dialect,
             access,
             gate: None,
+            named: None,
             pool: None,
             trial: None,
         }

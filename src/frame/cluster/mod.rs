@@ -36,6 +36,7 @@ pub use contexts_file::CONTEXT_VARIABLE;
 use kt_changes::plan::Gate;
 use kt_client::admin::Admin;
 use kt_client::changes::Changes;
+use kt_client::net::metadata::{Named, Prefetch};
 use kt_client::props::Properties;
 use kt_client::{AdminError, Bootstrap, ConnectConfig};
 use kt_formats::boxed;
@@ -86,6 +87,8 @@ pub struct Target {
     access: Access,
     gate: Option<Arc<Gate>>,
     /// The clients that the commands of a batch share.
+    /// See [`Session::reading_once`].
+    named: Option<Named>,
     pool: Option<Arc<Pool>>,
     /// See [`Admin::offline`].
     trial: Option<Arc<AtomicBool>>,
@@ -313,12 +316,22 @@ impl Target {
     /// The properties are invalid.
     #[boxed]
     pub async fn admin_without_warnings(&self) -> Result<Admin, AdminError> {
+        if let Some(named) = &self.named {
+            let makes_plans = self.dialect.has_safeguards() && self.gate.is_some();
+            let named = named.clone().with_offsets_topic_if(makes_plans);
+
+            self.connect.props.observer().prefetch(Prefetch::Named(named));
+        }
+
         let mut admin = match &self.pool {
             Some(pool) => pool.admin(&self.connect).await?,
             None => Admin::connect(&self.connect).await?,
         };
         if let Some(is_asked) = &self.trial {
             return Ok(admin.offline(is_asked.clone()));
+        }
+        if self.named.is_some() {
+            admin = admin.reading_once();
         }
         if let Some(gate) = &self.gate {
             admin = gate.guard(&admin);

@@ -8,6 +8,7 @@ use std::time::Duration;
 use kt_changes::plan::{Gate, Outcome, Reviewer};
 use kt_client::ConnectConfig;
 use kt_client::admin::Admin;
+use kt_client::net::metadata::Named;
 use kt_common::origin::Origin;
 use parking_lot::Mutex;
 
@@ -23,6 +24,8 @@ use crate::{CliResult, Ui};
 #[derive(Clone, Debug, Default)]
 pub struct Session {
     options: ServerArgs,
+    /// See [`Session::reading_once`].
+    pub(super) named: Option<Named>,
     state: Arc<State>,
 }
 
@@ -49,7 +52,18 @@ impl Session {
     pub fn with_options(&self, options: ServerArgs) -> Self {
         Self {
             options,
+            named: None,
             state: self.state.clone(),
+        }
+    }
+
+    /// The same session, for a verb that reads the cluster once and then prints or changes it. Its client asks for what is
+    /// `named` with its first request, and keeps all responses. A verb that watches the cluster must not use it.
+    #[must_use]
+    pub fn reading_once(&self, named: Named) -> Self {
+        Self {
+            named: Some(named),
+            ..self.clone()
         }
     }
 

@@ -149,6 +149,7 @@ impl Verb for Args {
 
     async fn run(ui: &mut Ui, session: &Session, mut request: Request) -> CliResult {
         let access = session.begin_change(ui, request.is_dry_run);
+        let session = &session.reading_once(super::named_topics(&request.alter.entities).with_configs_if(true));
         let controllers = request.controllers.as_deref();
         let admin = session.admin_over_controllers(ui, controllers, access).await?;
 

@@ -86,6 +86,7 @@ impl Verb for Args {
     }
 
     async fn run(ui: &mut Ui, session: &Session, mut request: Request) -> CliResult {
+        let session = &session.reading_once(super::named_topics(&request.describe.entities).with_configs_if(true));
         let controllers = request.controllers.as_deref();
         let admin = session.admin_over_controllers(ui, controllers, Access::Read).await?;
 

@@ -78,6 +78,7 @@ impl Verb for Args {
     }
 
     async fn run(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
+        let session = &session.reading_once(super::named_topics(&request.get.describe.entities).with_configs_if(true));
         let controllers = request.controllers.as_deref();
         let admin = session.admin_over_controllers(ui, controllers, Access::Read).await?;
 

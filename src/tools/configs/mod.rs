@@ -23,6 +23,7 @@ use std::time::Duration;
 use kt_changes::configs::alter::wait_for_broker;
 use kt_client::ApiError;
 use kt_client::admin::{Admin, ConfigResource, ResourceType};
+use kt_client::net::metadata::Named;
 pub use kt_frame::args::configs::EntityType;
 use kt_frame::args::configs::entity::Entity;
 use kt_frame::args::tool::Purpose;
@@ -69,6 +70,13 @@ pub(crate) async fn wait_for_brokers(ui: &mut Ui, admin: &Admin, entities: &[Ent
         }
     }
     Ok(())
+}
+
+/// The topics among the entities.
+fn named_topics(entities: &[Entity]) -> Named {
+    let topics = entities.iter().filter(|entity| entity.has(EntityType::Topics));
+
+    Named::topics(topics.flat_map(|entity| &entity.names))
 }
 
 /// Runs `each` for every item, and prints the rows of all as one document. A failure does not stop the others.

@@ -6,6 +6,7 @@ use std::num::ParseIntError;
 use clap::ArgGroup;
 use kt_changes::groups::partitions::topic_with_partitions;
 use kt_changes::topics::Usage;
+use kt_client::net::metadata::Named;
 use kt_frame::args::json_layouts::{self, Partitions};
 use kt_frame::args::kind::OptionKind;
 use kt_frame::args::plan_file;
@@ -86,6 +87,12 @@ impl Verb for Args {
     }
 
     async fn run(ui: &mut Ui, session: &Session, mut deletion: Deletion) -> CliResult {
+        let named = match &deletion.offsets {
+            Offsets::OfTopics { topics, .. } => Named::topics(topics),
+            Offsets::Listed(listed) => Named::topics(listed.iter().map(|deletion| &deletion.partition.topic)),
+        };
+        let session = &session.reading_once(named.with_configs_if(true));
+
         let access = session.begin_change_with_rows(ui, deletion.is_dry_run);
         let admin = session.admin(ui, access).await?;
 

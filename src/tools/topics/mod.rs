@@ -14,10 +14,10 @@ pub(crate) mod purge;
 pub mod script;
 
 use kt_changes::plan::all_or_none::is_not_attempted;
-use kt_changes::topics::{CreateTopics, DeleteTopics, PurgeTopics};
+use kt_changes::topics::{CreateTopics, DeleteTopics, PurgeTopics, Selection};
 use kt_client::ApiError;
 use kt_client::admin::Admin;
-use kt_client::net::metadata::Prefetch;
+use kt_client::net::metadata::{Named, Prefetch};
 use kt_formats::boxed;
 use kt_frame::args::tool::Purpose;
 use kt_frame::cluster::{Access, Session, Target, log_client_error};
@@ -51,6 +51,10 @@ async fn connect_and_run(ui: &mut Ui, session: &Session, request: Request) -> Cl
         Access::Read
     };
 
+    let session = &match request.named() {
+        Some(named) => session.reading_once(named),
+        None => session.clone(),
+    };
     let target = session.choose(ui)?.open_for_admin(ui, session, access)?;
     let admin = connect(ui, &target, request.lists_all_topics()).await?;
 
@@ -79,6 +83,24 @@ impl Request {
             Self::Purge { is_dry_run, .. } => *is_dry_run,
             Self::Delete(request) => request.is_dry_run,
         }
+    }
+
+    /// `None` if the request begins with a list of all topics, or watches a move.
+    fn named(&self) -> Option<Named> {
+        let of = |selection: &Selection| Named::topics(selection.literal_names().unwrap_or_default());
+
+        Some(match self {
+            _ if self.lists_all_topics() => return None,
+            Self::List(request) => of(&request.selection),
+            Self::Describe(request) => of(&request.selection).with_configs_if(true),
+            Self::Create(request) => Named::topics(&request.names).with_configs_if(request.allows_existing),
+            Self::Alter(request) => match &request.change {
+                alter::Change::ConfigsOrPartitions(request) => of(&request.selection).with_configs_if(true),
+                alter::Change::ReplicationFactor { .. } => return None,
+            },
+            Self::Purge { purge, .. } => of(&purge.selection),
+            Self::Delete(request) => of(&request.selection).with_configs_if(true),
+        })
     }
 
     pub fn lists_all_topics(&self) -> bool {

@@ -17,12 +17,10 @@ use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use indexmap::IndexSet;
 use kt_formats::wire::ErrorCode;
-use kt_formats::wire::messages::describe_configs_request::DescribeConfigsResource;
-use kt_formats::wire::messages::{DescribeConfigsRequest, InitProducerIdRequest, MetadataRequest, MetadataResponse};
 use parking_lot::Mutex;
 use tokio::sync::OnceCell;
 
-use crate::admin::ResourceType;
+use super::prefetch::Refreshed;
 use crate::config::{Address, ClientConfig};
 use crate::error::ApiError;
 use crate::net::backoff::Backoff;
@@ -50,13 +48,6 @@ pub(super) struct Connected {
     pub expected: Option<NodeIdentity>,
 }
 
-/// The result of a metadata request.
-struct Refreshed {
-    view: View,
-    /// The whole response, if the request also named the topics of a [`Prefetch`].
-    prefetched: Option<MetadataResponse>,
-}
-
 /// One client's access to the nodes. The connection pool and the metadata cache in `cluster` are shared with other
 /// clients.
 #[derive(Debug)]
@@ -80,13 +71,6 @@ pub(super) struct Nodes {
     connecting: Mutex<HashMap<Address, Weak<ConnectAttempt>>>,
     /// Allows one metadata request at a time.
     refreshing: tokio::sync::Mutex<()>,
-}
-
-/// The request for the id of an idempotent producer without transactions.
-pub(crate) fn producer_id_request() -> InitProducerIdRequest {
-    InitProducerIdRequest::default()
-        .with_transactional_id(None)
-        .with_transaction_timeout_ms(i32::MAX)
 }
 
 impl Nodes {
@@ -157,8 +141,8 @@ impl Nodes {
         self.observer.note_round_trip(self.cluster.pool.round_trip());
 
         cache.set_view(&view);
-        if let (Some(prefetch), Some(response)) = (prefetch, refreshed.prefetched) {
-            cache.set_prefetched(prefetch.clone(), response);
+        if let (Some(prefetch), Some(prefetched)) = (prefetch, refreshed.prefetched) {
+            self.keep(prefetch, prefetched);
         }
         Ok(view)
     }
@@ -197,77 +181,6 @@ impl Nodes {
             *reached = self.identity(&refreshed.view, None);
         }
         Ok(refreshed)
-    }
-
-    /// Requests the list of nodes, and with it what `prefetch` names. Controllers serve no topics, so a client of the
-    /// controllers prefetches nothing.
-    async fn fetch_view(&self, conn: &Conn, prefetch: Option<&Prefetch>) -> Result<Refreshed, ApiError> {
-        let timeout = self.config.request_timeout;
-        let prefetch = match prefetch {
-            Some(prefetch) if !self.config.to_controllers => prefetch,
-            _ => {
-                let view = View::fetch(conn, self.config.to_controllers, timeout.into()).await?;
-                return Ok(Refreshed { view, prefetched: None });
-            }
-        };
-
-        let version = conn.version_of::<MetadataRequest>()?;
-        let request = prefetch.request(version);
-        let (response, (), ()) = tokio::join!(
-            conn.call(&request, version, timeout),
-            self.prefetch_producer_id(conn, prefetch),
-            self.prefetch_configs(conn, prefetch)
-        );
-
-        let response = response?;
-        Ok(Refreshed {
-            view: View::of(&response),
-            prefetched: Some(response),
-        })
-    }
-
-    /// Requests a producer id if `prefetch` is for an idempotent producer. Errors are ignored: the producer then
-    /// requests its id as usual, and reports the error itself.
-    async fn prefetch_producer_id(&self, conn: &Conn, prefetch: &Prefetch) {
-        if !matches!(
-            prefetch,
-            Prefetch::Producer {
-                is_idempotent: true,
-                ..
-            } | Prefetch::ProducerOfKeys {
-                is_idempotent: true,
-                ..
-            }
-        ) {
-            return;
-        }
-        let Ok(version) = conn.version_of::<InitProducerIdRequest>() else {
-            return;
-        };
-
-        let request = producer_id_request();
-        let response = conn.call(&request, version, self.config.request_timeout).await;
-        *self.cluster.prefetched_producer_id.lock() = response.ok();
-    }
-
-    /// Requests the topic's configs if `prefetch` is for a producer of keys. Errors are ignored here, too.
-    async fn prefetch_configs(&self, conn: &Conn, prefetch: &Prefetch) {
-        let Prefetch::ProducerOfKeys { topic, .. } = prefetch else {
-            return;
-        };
-        let Ok(version) = conn.version_of::<DescribeConfigsRequest>() else {
-            return;
-        };
-
-        let resource = DescribeConfigsResource::default()
-            .with_resource_type(ResourceType::Topic as i8)
-            .with_resource_name(topic.to_string().into())
-            .with_configuration_keys(None);
-        let request = DescribeConfigsRequest::default().with_resources(vec![resource]);
-
-        if let Ok(response) = conn.call(&request, version, self.config.request_timeout).await {
-            self.cluster.cache.set_prefetched_configs(response);
-        }
     }
 
     /// Returns the cluster and node that a connection must reach. `node_id` is `None` if any node of the cluster will

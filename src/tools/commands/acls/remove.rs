@@ -4,6 +4,7 @@ use clap::ArgGroup;
 use kt_changes::acls::RemoveRules;
 use kt_changes::plan::{Occasion, Plan};
 use kt_client::admin::{AclOperation, Admin, Principal};
+use kt_client::net::metadata::Named;
 use kt_frame::cluster::Session;
 use kt_frame::definition::{Command, Verb};
 use kt_frame::{CliError, CliResult, Ui};
@@ -109,6 +110,7 @@ impl Verb for Args {
     }
 
     async fn run(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
+        let session = &session.reading_once(Named::default());
         let access = session.begin_change(ui, request.is_dry_run);
         let controllers = request.controllers.as_deref();
         let admin = session.admin_over_controllers(ui, controllers, access).await?;

@@ -3,6 +3,7 @@
 use clap::ArgGroup;
 use kt_changes::plan::Plans;
 use kt_client::admin::QuotaAlteration;
+use kt_client::net::metadata::Named;
 use kt_frame::args::units;
 use kt_frame::cluster::Session;
 use kt_frame::definition::{Command, Verb};
@@ -87,6 +88,7 @@ impl Verb for Args {
     }
 
     async fn run(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
+        let session = &session.reading_once(Named::default());
         let access = session.begin_change(ui, request.is_dry_run);
         let admin = session.admin(ui, access).await?;
 

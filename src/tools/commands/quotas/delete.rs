@@ -4,6 +4,7 @@ use clap::ArgGroup;
 use kt_changes::plan::Plans;
 use kt_changes::plan::quotas::{all_quotas, sorted};
 use kt_client::admin::{QuotaAlteration, QuotaEntity};
+use kt_client::net::metadata::Named;
 use kt_frame::args::names;
 use kt_frame::cluster::Session;
 use kt_frame::definition::{Command, Verb};
@@ -61,6 +62,7 @@ impl Verb for Args {
             names,
             is_dry_run,
         } = request;
+        let session = &session.reading_once(Named::default());
         let access = session.begin_change(ui, is_dry_run);
         let admin = session.admin(ui, access).await?;
 

@@ -44,6 +44,9 @@ async fn attempt(ui: &mut Ui, session: &Session, line: &Line) -> CliResult {
 
     super::older::warn_of_zookeeper(ui)?;
 
+    let named = super::named_topics(std::slice::from_ref(&entity));
+    let session = &session.reading_once(named.with_configs_if(options.has(opt::DESCRIBE)));
+
     let access = Access::change_if(options.has(opt::ALTER));
     let target = Target::open_over_controllers(ui, session, options, access)?;
     let admin = target.admin(ui).await?;

@@ -6,6 +6,7 @@ pub(crate) mod requests;
 
 use std::time::Duration;
 
+use kt_client::net::metadata::Named;
 use kt_client::{ApiError, ConnectConfig};
 use kt_frame::args::opts;
 use kt_frame::cluster::{Session, Target, log_client_error};
@@ -82,6 +83,11 @@ pub(crate) fn open(ui: &mut Ui, session: &Session, options: &Parsed) -> CliResul
     let deletes = options.has(opt::DELETE) || options.has(opt::DELETE_OFFSETS);
     let resets = options.has(opt::RESET_OFFSETS) && options.has(opt::EXECUTE);
     let access = session.begin_action(ui, deletes || resets, options.has(opt::DRY_RUN));
+
+    let topics = options
+        .values(options::TOPIC)
+        .filter_map(|topic| topic.split(':').next());
+    let session = &session.reading_once(Named::topics(topics).with_groups(options.values(opt::GROUP)));
 
     Target::open(ui, session, options, access).map_err(|e| match e {
         CliError::Request(e) => e.in_runtime_exception().into(),

@@ -1,6 +1,7 @@
 //! `kt groups delete` and `kt consumer-groups delete`
 
 use kt_changes::groups::DeleteGroups;
+use kt_client::net::metadata::Named;
 use kt_frame::cluster::Session;
 use kt_frame::definition::{Command, Verb};
 use kt_frame::{CliResult, Ui};
@@ -67,6 +68,7 @@ impl<S: Scope> Verb for Args<S> {
         } = request;
         let Selecting { mut request, narrowing } = selecting;
 
+        let session = &session.reading_once(Named::default().with_groups(request.groups.names()));
         let access = session.begin_change(ui, request.is_dry_run);
         let admin = session.admin(ui, access).await?;
         if allows_missing && !keep_existing(ui, &admin, &mut request.groups).await? {

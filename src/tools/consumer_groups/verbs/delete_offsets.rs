@@ -3,6 +3,7 @@
 use kt_changes::groups::Topics;
 use kt_changes::topics;
 use kt_client::admin::Admin;
+use kt_client::net::metadata::Named;
 use kt_frame::cluster::Session;
 use kt_frame::definition::{Command, Verb};
 use kt_frame::{CliResult, Ui};
@@ -55,6 +56,9 @@ impl<S: Scope> Verb for Args<S> {
     }
 
     async fn run(ui: &mut Ui, session: &Session, (mut request, scope): Self::Request) -> CliResult {
+        let named = Named::topics(request.delete.topics.names()).with_groups(request.groups.names());
+        let session = &session.reading_once(named);
+
         let access = session.begin_change(ui, request.is_dry_run);
         let admin = session.admin(ui, access).await?;
         if request.allows_missing

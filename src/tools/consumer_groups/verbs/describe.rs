@@ -1,6 +1,7 @@
 //! `kt groups describe` and `kt consumer-groups describe`
 
 use kt_changes::topics::Usage;
+use kt_client::net::metadata::Named;
 use kt_frame::cluster::{Access, Session};
 use kt_frame::definition::{Command, Verb};
 use kt_frame::{CliResult, Ui};
@@ -36,6 +37,7 @@ impl Verb for AnyKindArgs {
     async fn run(ui: &mut Ui, session: &Session, selecting: Self::Request) -> CliResult {
         let Selecting { mut request, narrowing } = selecting;
 
+        let session = &session.reading_once(Named::default().with_groups(request.groups.names()));
         let admin = session.admin(ui, Access::Read).await?;
         narrow(ui, &admin, &mut request.groups, &narrowing, None).await?;
         expand_topics(ui, &admin, &mut request.filter.topics, Usage::Read).await?;
@@ -74,6 +76,7 @@ impl Verb for ConsumerArgs {
     async fn run(ui: &mut Ui, session: &Session, (selecting, timeout): Self::Request) -> CliResult {
         let Selecting { mut request, narrowing } = selecting;
 
+        let session = &session.reading_once(Named::default().with_groups(request.groups.names()));
         let service = connect(ui, session, Access::Read, timeout).await?;
         narrow(ui, &service.admin, &mut request.groups, &narrowing, Some(service.kind)).await?;
         expand_topics(ui, &service.admin, &mut request.filter.topics, Usage::Read).await?;

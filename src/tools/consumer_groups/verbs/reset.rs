@@ -2,6 +2,7 @@
 
 use kt_changes::groups::kinds;
 use kt_changes::groups::reset::Scenario;
+use kt_client::net::metadata::Named;
 use kt_frame::cluster::{Access, Session};
 use kt_frame::definition::{Command, Verb};
 use kt_frame::{CliError, CliResult, Ui};
@@ -27,6 +28,12 @@ pub(super) static OF_ANY_KIND: Command = Command {
     ..Command::of::<AnyKindArgs>()
 };
 
+fn named(command: &ResetCommand) -> Named {
+    let reset = &command.request.reset;
+
+    Named::topics(reset.topics.names()).with_groups(reset.groups.names())
+}
+
 #[derive(Debug, clap::Args)]
 struct AnyKindArgs {
     #[command(flatten)]
@@ -41,6 +48,7 @@ impl Verb for AnyKindArgs {
     }
 
     async fn run(ui: &mut Ui, session: &Session, mut command: ResetCommand) -> CliResult {
+        let session = &session.reading_once(named(&command));
         let executes = command.request.reset.executes;
         let admin = session.admin(ui, Access::change_if(executes)).await?;
         narrow(ui, &admin, &mut command.request.reset.groups, &command.narrowing, None).await?;
@@ -116,6 +124,7 @@ impl Verb for ConsumerArgs {
     }
 
     async fn run(ui: &mut Ui, session: &Session, mut command: ResetCommand) -> CliResult {
+        let session = &session.reading_once(named(&command));
         let executes = command.request.reset.executes;
         let service = connect(ui, session, Access::change_if(executes), command.timeout).await?;
 

@@ -4,6 +4,7 @@ mod log_config;
 mod options;
 mod request;
 
+use kt_client::net::metadata::Named;
 use kt_frame::args::tool::{Line, Purpose};
 use kt_frame::cluster::{Access, Session, Target};
 use kt_frame::{CliResult, Tool, Ui, runs};
@@ -30,8 +31,14 @@ async fn run(ui: &mut Ui, session: &Session, line: Line) -> CliResult {
     let options = &line.options;
     let action = options::check(ui, options)?;
 
-    let target = Target::open(ui, session, options, Access::change_if(action.is_change()))?;
     let lists_all_topics = !action.is_change() && !options.has(opt::TOPIC);
+    let session = &if lists_all_topics {
+        session.clone()
+    } else {
+        session.reading_once(Named::topics(options.values(opt::TOPIC)).with_configs_if(options.has(opt::DESCRIBE)))
+    };
+
+    let target = Target::open(ui, session, options, Access::change_if(action.is_change()))?;
     let admin = topics::connect(ui, &target, lists_all_topics).await?;
 
     // Kafka reads the values only once it has a client, and reports a bad one like a failed request.
