@@ -12,6 +12,7 @@ use kt_formats::check::Truth;
 use kt_formats::wire::ErrorCode;
 use kt_java::output::Output;
 
+use super::ahead::{self, Needs};
 use super::changes::{DeleteGroup, DeletePartlyVisibleGroup};
 use super::overwriting::{self, Suspects};
 use super::{Groups, internal_topics, wait_until_inactive};
@@ -105,7 +106,10 @@ impl DeleteGroups {
         if names.is_empty() {
             refuse_hidden_groups(admin).await?;
         }
-        let may_hide_offsets = self.warn_of_hidden(admin, &names, front).await;
+        let (may_hide_offsets, ()) = tokio::join!(
+            self.warn_of_hidden(admin, &names, front),
+            self.read_ahead(admin, &names)
+        );
         let mut deletion = GroupDeletion::empty();
 
         wait_until_inactive(admin, kind, &names, self.wait_inactive, front).await?;
@@ -126,6 +130,17 @@ impl DeleteGroups {
 
         self.review(admin, &deletion).await?;
         Ok(deletion)
+    }
+
+    /// Sends the first requests of the search for standalone consumers.
+    async fn read_ahead(&self, admin: &Admin, names: &[String]) {
+        let needs = Needs {
+            description: true,
+            commit_log: true,
+            ..Needs::default()
+        };
+
+        ahead::read(admin, self.kind, names, needs).await;
     }
 
     fn plan_of(&self, groups: Vec<String>, may_hide_offsets: bool) -> Plan<DeletePartlyVisibleGroup> {

@@ -1,6 +1,7 @@
 //! Consumer groups, share groups and streams groups: lists them, reads their states and offsets, [`reset`]s and deletes
 //! their offsets, and deletes them.
 
+pub mod ahead;
 pub mod applications;
 pub mod changes;
 mod delete;

@@ -13,7 +13,8 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use std::time::Duration;
 
 use kt_client::admin::{Admin, GroupDescription, GroupOffsets, GroupState, parse_topic_id};
-use kt_common::survey;
+use kt_common::identity::Identity;
+use kt_common::survey::{self, Survey};
 use kt_formats::TopicPartition;
 use kt_records::commit_log::{CommitLog, GroupEvent, LogEntry, LogSource, TOPIC, partition_of};
 use tokio::time::{Instant, sleep, timeout_at};
@@ -305,6 +306,34 @@ pub(crate) async fn watch(
     watched
 }
 
+/// The partitions of the log that have the commits of some groups.
+pub(super) struct LogExtents {
+    /// With the offsets of those partitions.
+    report: Survey,
+    identity: Identity,
+    numbers: BTreeSet<i32>,
+}
+
+pub(super) async fn log_extents(admin: &Admin, groups: impl Iterator<Item = &String>) -> Option<LogExtents> {
+    let topics = BTreeSet::from([TOPIC.to_owned()]);
+    let (mut report, identity) = survey::with_topics(admin, Some(&topics)).await.ok()?;
+
+    let mut numbers = BTreeSet::new();
+    if let Some(topic) = report.topic(TOPIC) {
+        numbers.extend(groups.map(|group| partition_of(group, topic.partitions.len())));
+
+        let partitions = numbers.iter().map(|number| TopicPartition::new(TOPIC, *number));
+        let partitions: HashSet<_> = partitions.collect();
+        survey::add_offsets(admin, Some(&partitions), &mut report).await;
+    }
+
+    Some(LogExtents {
+        report,
+        identity,
+        numbers,
+    })
+}
+
 impl<'a> Watcher<'a> {
     fn new(admin: &'a Admin, described: &[&GroupDescription], is_changed: IsChanged<'a>) -> Self {
         let mut log = CommitLog::default();
@@ -361,19 +390,14 @@ impl<'a> Watcher<'a> {
     /// Adds the new commits in `__consumer_offsets` to the histories. `None` if the topic cannot be read to its end.
     async fn read_log(&mut self, now_ms: i64, deadline: Instant) -> Option<()> {
         let log = self.log.as_mut()?;
-        let (mut report, identity) = survey::with_topics(self.admin, Some(&BTreeSet::from([TOPIC.to_owned()])))
-            .await
-            .ok()?;
+        let LogExtents {
+            report,
+            identity,
+            numbers,
+        } = log_extents(self.admin, self.groups.keys()).await?;
 
         // A group exists, so the topic does too. Brokers omit it for a user who may not describe it.
         self.is_log_forbidden = report.topic(TOPIC).is_none();
-        let count = report.topic(TOPIC)?.partitions.len();
-        let numbers: BTreeSet<i32> = self.groups.keys().map(|group| partition_of(group, count)).collect();
-        let partitions: HashSet<_> = numbers
-            .iter()
-            .map(|number| TopicPartition::new(TOPIC, *number))
-            .collect();
-        survey::add_offsets(self.admin, Some(&partitions), &mut report).await;
 
         let source = LogSource {
             admin: self.admin,

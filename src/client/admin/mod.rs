@@ -226,6 +226,14 @@ impl Admin {
         self.router.cache().topic(name, self.leader_max_age)
     }
 
+    /// The leader of each partition, if recent metadata has one for all. Sends no request.
+    #[doc(hidden)]
+    pub fn recent_leaders(&self, topic: &str) -> Option<Vec<i32>> {
+        let topic = self.cached_topic(topic)?;
+
+        topic.leaders.iter().map(|leader| Some((*leader)?.broker)).collect()
+    }
+
     /// Whether recent metadata has this partition. Sends no request.
     #[doc(hidden)]
     pub fn has_seen_partition(&self, topic: &str, partition: i32) -> bool {

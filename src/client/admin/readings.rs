@@ -14,7 +14,7 @@ use crate::net::router::Target;
 
 impl Admin {
     /// Returns the same client for a command that begins now. Until its first change, a request that it repeats within
-    /// two seconds gets the earlier response. So it must [forget](Self::forget_readings) before it polls.
+    /// ten seconds gets the earlier response. So it must [forget](Self::forget_readings) before it polls.
     #[doc(hidden)]
     #[must_use]
     pub fn reading_once(self) -> Admin {

@@ -1,20 +1,21 @@
 //! Keeps what a command has read, so that its plan, its checks and its journal ask each question once.
 //!
 //! Only the clients of [`Admin::reading_once`](crate::admin::Admin::reading_once) use it. The readings are dropped after
-//! a question to the user, before a poll or a retry, and when they are no longer recent. The first change ends them, so a
+//! a question to the user, before a poll or a retry, and when they are old. The first change ends them, so a
 //! read-back always asks the cluster.
 
 use std::collections::HashMap;
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use bytes::{Bytes, BytesMut};
 use kt_formats::wire::messages::{DescribeConfigsResponse, MetadataResponse};
 use parking_lot::Mutex;
 
-use super::cache::RECENT;
 use super::router::Target;
 
+/// A command that has taken this long has waited for something, so the cluster may have changed.
+const MAX_AGE: Duration = Duration::from_secs(10);
 /// A larger response is one page of a long listing, which nobody asks for again.
 const MAX_RESPONSE_BYTES: usize = 64 * 1024;
 
@@ -91,7 +92,7 @@ impl Readings {
         let state = self.0.lock();
         let (at, first) = state.first.as_ref()?;
 
-        (at.elapsed() < RECENT).then(|| first.clone())
+        (at.elapsed() < MAX_AGE).then(|| first.clone())
     }
 
     pub(super) fn set_first(&self, first: FirstResponses) {
@@ -106,7 +107,7 @@ impl Readings {
         let state = self.0.lock();
         let (at, response) = state.responses.get(question)?;
 
-        (at.elapsed() < RECENT).then(|| response.clone())
+        (at.elapsed() < MAX_AGE).then(|| response.clone())
     }
 
     pub(super) fn add_response(&self, question: Question, response: &Bytes) {
@@ -117,7 +118,7 @@ impl Readings {
 
         // Old responses are evicted only when the map would otherwise have to grow.
         if state.responses.len() == state.responses.capacity() {
-            state.responses.retain(|_, (at, _)| at.elapsed() < RECENT);
+            state.responses.retain(|_, (at, _)| at.elapsed() < MAX_AGE);
         }
         state.responses.insert(question, (Instant::now(), response.clone()));
     }

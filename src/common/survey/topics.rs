@@ -32,16 +32,19 @@ pub async fn metadata(admin: &Admin) -> Result<Survey, ApiError> {
 /// The offsets of these topics, and the groups that read them, without their lags.
 #[boxed]
 pub async fn of_topics(admin: &Admin, topics: BTreeSet<String>) -> Result<Survey, ApiError> {
-    let admin = &admin.with_timeout(admin.timeout().min(TIMEOUT));
+    let admin = admin.with_timeout(admin.timeout().min(TIMEOUT));
+    let admin = &admin.remembering_coordinators();
 
     let (mut survey, _) = with_topics(admin, Some(&topics)).await?;
 
-    survey.visibility = Visibility::of(admin).await?;
+    let all_groups = ListGroupsOptions::default();
+    let (visibility, listed) = tokio::join!(Visibility::of(admin), admin.list_groups(&all_groups));
+    survey.visibility = visibility?;
+
     let chosen = survey.topics.iter().filter(|topic| topics.contains(&*topic.name));
     let selected: HashSet<TopicPartition> = chosen.flat_map(Topic::topic_partitions).collect();
 
-    let listed = admin.list_groups(&ListGroupsOptions::default()).await?;
-    let (consuming, _) = groups::consuming_groups(listed, &mut survey);
+    let (consuming, _) = groups::consuming_groups(listed?, &mut survey);
     let fetched = groups::fetch(admin, consuming).await;
     groups::add(admin, fetched, &|topic| topics.contains(topic), &mut survey).await;
 

@@ -5,8 +5,9 @@
 use std::io::{self, Write};
 
 use kt_changes::rows;
-use kt_changes::topics::description::{Topic, visible_reassignments};
+use kt_changes::topics::description::{ByTopic, Topic, visible_reassignments};
 use kt_changes::topics::{Selection, details};
+use kt_client::ApiError;
 use kt_client::admin::{
     Admin, ConfigResource, DescribeClusterOptions, DescribeConfigsOptions, NodeInfo, PartitionReassignment,
     ResourceType, TopicDescription, TopicPartitionInfo, format_topic_id,
@@ -227,8 +228,8 @@ impl View {
 
 #[boxed]
 pub(super) async fn run(ui: &mut Ui, admin: &Admin, request: DescribeTopics) -> CliResult {
-    let descriptions = match request.topic_id.filter(|id| !id.is_nil()) {
-        Some(id) => describe_by_id(ui, admin, id, &request.selection).await?,
+    let (descriptions, early_reassignments) = match request.topic_id.filter(|id| !id.is_nil()) {
+        Some(id) => (describe_by_id(ui, admin, id, &request.selection).await?, None),
         None => describe_by_name(ui, admin, &request).await?,
     };
 
@@ -237,10 +238,16 @@ pub(super) async fn run(ui: &mut Ui, admin: &Admin, request: DescribeTopics) -> 
         .iter()
         .map(|t| ConfigResource::new(ResourceType::Topic, &t.name))
         .collect();
+    let reassignments = async {
+        match early_reassignments {
+            Some(listed) => listed,
+            None => visible_reassignments(admin, &descriptions).await,
+        }
+    };
     let (configs, live_brokers, reassignments) = tokio::join!(
         admin.describe_configs(&resources, DescribeConfigsOptions::default()),
         live_brokers(admin, view.unavailable),
-        visible_reassignments(admin, &descriptions),
+        reassignments,
     );
     let live_brokers = live_brokers?;
     let mut reassignments = match reassignments.map_err(|e| e.in_execution_exception().in_runtime_exception())? {
@@ -353,25 +360,35 @@ async fn describe_by_id(
     Ok(Vec::new())
 }
 
-async fn describe_by_name(ui: &mut Ui, admin: &Admin, request: &DescribeTopics) -> CliResult<Vec<TopicDescription>> {
+type Reassignments = Result<Visible<ByTopic>, ApiError>;
+
+/// Also lists the reassignments, if the partitions are known early enough for that to share the round trip.
+async fn describe_by_name(
+    ui: &mut Ui,
+    admin: &Admin,
+    request: &DescribeTopics,
+) -> CliResult<(Vec<TopicDescription>, Option<Reassignments>)> {
     let mut terminal = Terminal::new(ui);
     let names = request.selection.existing(admin, &mut terminal).await;
     let names = terminal.finish(admin, names).await?;
 
-    let described = admin
-        .describe_topics_limited(&names, false, request.partitions_per_response)
-        .await;
-    let topics: Vec<TopicDescription> = described
-        .into_iter()
-        .map(|(_, topic)| topic)
-        .collect::<Result<_, _>>()?;
+    let reassignments = async {
+        let known = admin.known_topics(&names).await?.into_iter();
+        let topics: Vec<_> = known.map(|(_, topic)| topic.ok()).collect::<Option<_>>()?;
 
-    if !request.has_kafkas_order {
-        return Ok(topics);
+        Some(visible_reassignments(admin, &topics).await)
+    };
+    let (described, reassignments) = tokio::join!(
+        admin.describe_topics_limited(&names, false, request.partitions_per_response),
+        reassignments
+    );
+
+    let described = described.into_iter().map(|(_, topic)| topic);
+    let mut topics: Vec<TopicDescription> = described.collect::<Result<_, _>>()?;
+    if request.has_kafkas_order {
+        topics = hash_map_order_with_capacity(topics.len(), topics, |topic| topic.name.as_str());
     }
-    Ok(hash_map_order_with_capacity(topics.len(), topics, |topic| {
-        topic.name.as_str()
-    }))
+    Ok((topics, reassignments))
 }
 
 async fn live_brokers(admin: &Admin, needed: bool) -> CliResult<Vec<i32>> {

@@ -93,7 +93,7 @@ impl Request {
             _ if self.lists_all_topics() => return None,
             Self::List(request) => of(&request.selection),
             Self::Describe(request) => of(&request.selection).with_configs_if(true),
-            Self::Create(request) => Named::topics(&request.names).with_configs_if(request.allows_existing),
+            Self::Create(request) => Named::topics(&request.names),
             Self::Alter(request) => match &request.change {
                 alter::Change::ConfigsOrPartitions(request) => of(&request.selection).with_configs_if(true),
                 alter::Change::ReplicationFactor { .. } => return None,

@@ -26,6 +26,7 @@ use self::group::{Described, Planner};
 pub use self::plan::{GroupReset, Refusal, ResetPlan, Status, failed_commit};
 pub use self::request::{InternalTopics, OffsetsByGroup, ResetOffsets, Scenario};
 pub use self::scenario::{Resolved, Scope};
+use super::ahead::{self, Needs};
 use super::kinds;
 use super::overwriting::{self, Suspects};
 use super::wait::wait_until_inactive;
@@ -83,7 +84,16 @@ impl<'a> Reset<'a> {
             Err(Error::StillActive { .. }) if request.skips_unavailable => {}
             waited => waited?,
         }
-        let described = Described::all(admin, kind, &groups).await;
+
+        let needs = Needs {
+            commit_log: request.checks_commit(),
+            permissions: request.checks_commit(),
+            ..Needs::default()
+        };
+        let (described, ()) = tokio::join!(
+            Described::all(admin, kind, &groups),
+            ahead::read(admin, kind, &groups, needs)
+        );
         if request.checks_first && kind == Kind::Consumer {
             refuse_streams_groups(admin, &described).await?;
         }

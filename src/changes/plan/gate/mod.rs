@@ -139,7 +139,7 @@ impl Gate {
     }
 
     /// A client for the reads that must not hold up a change for long.
-    pub(super) fn impatient(admin: &Admin) -> Admin {
+    pub(crate) fn impatient(admin: &Admin) -> Admin {
         admin.with_timeout(admin.timeout().min(READ_TIMEOUT))
     }
 

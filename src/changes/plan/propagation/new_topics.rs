@@ -108,7 +108,19 @@ async fn have_leaders(admin: &Admin, topics: &[String], reachable: &BTreeSet<i32
     let is_reachable = |node: &NodeInfo| reachable.contains(&node.id);
     let mut lookups = Vec::new();
 
-    for (name, described) in admin.describe_topics(topics, false).await {
+    // Reading the change back has just described the topics.
+    let mut undescribed = Vec::new();
+    for name in topics {
+        let Some(leaders) = admin.recent_leaders(name) else {
+            undescribed.push(name.clone());
+            continue;
+        };
+
+        let served = (0..).zip(leaders).filter(|(_, leader)| reachable.contains(leader));
+        lookups.extend(served.map(|(number, _)| (TopicPartition::new(name.as_str(), number), OffsetSpec::Latest)));
+    }
+
+    for (name, described) in admin.describe_topics(&undescribed, false).await {
         let Ok(topic) = described else { continue };
 
         for partition in topic.partitions {

@@ -2,6 +2,7 @@
 
 use std::collections::{HashMap, HashSet};
 
+use kt_changes::groups::ahead::{self, Needs};
 use kt_client::ApiError;
 use kt_client::admin::{Admin, GroupDescription, GroupState, IsolationLevel, MemberDescription, OffsetSpec};
 use kt_formats::TopicPartition;
@@ -118,7 +119,12 @@ pub(in crate::consumer_groups) async fn run(
     names: Vec<String>,
     skipped: &mut Skipped,
 ) -> CliResult {
-    let described = describe_groups(&service.admin, &names, skipped).await;
+    let offsets_ahead = async {
+        if request.view == View::Offsets {
+            ahead::read(&service.admin, service.kind, &names, Needs::default()).await;
+        }
+    };
+    let (described, ()) = tokio::join!(describe_groups(&service.admin, &names, skipped), offsets_ahead);
 
     let may_lack_group = match &described {
         Ok(Described { groups, missing }) => !missing.is_empty() || groups.iter().any(|g| g.state == GroupState::Dead),
