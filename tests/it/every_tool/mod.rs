@@ -4,6 +4,7 @@
 mod closed_pipe;
 mod incidents;
 mod options;
+mod requests;
 mod scripts;
 mod sick;
 mod signals;
