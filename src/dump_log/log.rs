@@ -1,4 +1,5 @@
 //! `.log` segments and `.checkpoint` snapshots: one thread reads, several render, and the output is put back in order.
+//! A small file needs no threads.
 
 use std::ops::Range;
 use std::path::Path;
@@ -13,7 +14,7 @@ use kt_java::output::Older;
 
 use super::blocks::Blocks;
 use super::marks::Marker;
-use super::render::{Offsets, Piece, Renderer, View};
+use super::render::{Offsets, Piece, Renderer, Sink, View};
 use super::salvage::{self, Transactions};
 use super::scan::Run;
 use super::search::is_preallocated_from;
@@ -25,6 +26,8 @@ const EPOCH_WIDTH: usize = 10;
 /// How many pieces a worker can be ahead of the output.
 const PIECES_AHEAD: usize = 8;
 const MAX_WORKERS: usize = 8;
+/// Up to this size, starting threads takes longer than they save.
+const SMALL_FILE_BYTES: u64 = 128 * 1024;
 
 /// An entry of the output queue, which is in file order.
 enum Queued {
@@ -171,6 +174,10 @@ impl Dump<'_> {
         self.ensure_below_limit()?;
         self.flush()?;
         self.terminal.out().flush()?;
+        if end.saturating_sub(batches.position()) <= SMALL_FILE_BYTES {
+            return self.render_without_threads(batches, end, view, bad_checksums);
+        }
+
         keep_freed_memory();
         let workers = thread::available_parallelism().map_or(1, usize::from).min(MAX_WORKERS);
         thread::scope(|scope| {
@@ -186,6 +193,35 @@ impl Dump<'_> {
             scope.spawn(move || read_chunks(batches, end, view, &to_workers, &to_queue));
             self.collect(queue, end, view, bad_checksums)
         })
+    }
+
+    fn render_without_threads(
+        &mut self,
+        mut batches: BatchCursor<'_>,
+        end: u64,
+        view: &View,
+        bad_checksums: &mut u64,
+    ) -> Result<u64> {
+        let mut last_offset = -1;
+
+        loop {
+            let mut chunk = Chunk::default();
+            let read = batches.next_chunk(&mut chunk);
+
+            let mut written = Ok(());
+            render_chunk(&chunk, view, &mut |piece| {
+                if written.is_ok() {
+                    *bad_checksums += piece.bad_checksums;
+                    written = self.piece(piece, view, None, &mut last_offset);
+                }
+                written.is_ok()
+            });
+            written?;
+
+            if let Some(trailing) = trailing_bytes(read, batches.position(), end, view) {
+                return Ok(trailing?);
+            }
+        }
     }
 
     /// Writes the pieces in file order.
@@ -290,21 +326,37 @@ fn read_chunks(
                 return;
             }
         }
-        let ended = match read {
-            Ok(true) => continue,
-            Err(InspectError::Corrupt(_))
-                if !view.is_like_kafka
-                    && is_preallocated_from(view.file.as_ref(), batches.position()).unwrap_or(false) =>
-            {
-                Ok(0)
-            }
-            Ok(false) => Ok(end - batches.position()),
-            Err(e) => Err(e),
-        };
-        // A send error means that the output has stopped.
-        let _ = to_queue.send(Queued::End(ended));
-        return;
+        if let Some(trailing) = trailing_bytes(read, batches.position(), end, view) {
+            // A send error means that the output has stopped.
+            let _ = to_queue.send(Queued::End(trailing));
+            return;
+        }
     }
+}
+
+/// How many bytes before `end` are not a batch, or why reading has stopped. `None` while there are more chunks.
+fn trailing_bytes(
+    has_more: Result<bool, InspectError>,
+    position: u64,
+    end: u64,
+    view: &View,
+) -> Option<Result<u64, InspectError>> {
+    let is_preallocated = || !view.is_like_kafka && is_preallocated_from(view.file.as_ref(), position).unwrap_or(false);
+
+    match has_more {
+        Ok(true) => None,
+        Ok(false) => Some(Ok(end - position)),
+        Err(InspectError::Corrupt(_)) if is_preallocated() => Some(Ok(0)),
+        Err(e) => Some(Err(e)),
+    }
+}
+
+/// Returns false if the output has stopped.
+fn render_chunk(chunk: &Chunk, view: &View, to: Sink<'_>) -> bool {
+    let mut renderer = Renderer::new(view, to);
+    let is_whole = chunk.batches().all(|batch| renderer.batch(&batch));
+
+    !is_whole || renderer.flush().is_ok()
 }
 
 /// A worker: renders chunks until there are no more, or until one fails.
@@ -314,9 +366,7 @@ fn render_chunks(work: &Mutex<Receiver<Work>>, view: &View) {
         let Ok((chunk, out)) = next else {
             return;
         };
-        let mut renderer = Renderer::new(view, &out);
-        let whole = chunk.batches().all(|batch| renderer.batch(&batch));
-        if whole && renderer.flush().is_err() {
+        if !render_chunk(&chunk, view, &mut |piece| out.send(piece).is_ok()) {
             return;
         }
     }

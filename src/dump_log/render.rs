@@ -2,7 +2,6 @@
 //! parallel.
 
 use std::sync::Arc;
-use std::sync::mpsc::SyncSender;
 
 use kt_formats::TopicPartition;
 use kt_formats::log::inspect::{FileBatch, Format};
@@ -155,8 +154,10 @@ impl Offsets {
     }
 }
 
+/// Takes a piece, and returns false once the output has stopped.
+pub(super) type Sink<'a> = &'a mut dyn FnMut(Piece) -> bool;
+
 /// A renderer of batches into pieces.
-#[derive(Debug)]
 pub(super) struct Renderer<'a> {
     view: &'a View,
     piece: Piece,
@@ -167,11 +168,11 @@ pub(super) struct Renderer<'a> {
     position: u64,
     /// Whether the checksum of the current batch matches.
     is_valid: bool,
-    to: &'a SyncSender<Piece>,
+    to: Sink<'a>,
 }
 
 impl<'a> Renderer<'a> {
-    pub(super) fn new(view: &'a View, to: &'a SyncSender<Piece>) -> Self {
+    pub(super) fn new(view: &'a View, to: Sink<'a>) -> Self {
         Renderer {
             view,
             piece: Piece::default(),
@@ -185,8 +186,10 @@ impl<'a> Renderer<'a> {
 
     /// Sends the current piece. Fails if the receiver is gone.
     pub(super) fn flush(&mut self) -> Result {
-        let closed = |_| Error::Output(std::io::ErrorKind::BrokenPipe.into());
-        self.to.send(std::mem::take(&mut self.piece)).map_err(closed)
+        if !(self.to)(std::mem::take(&mut self.piece)) {
+            return Err(Error::Output(std::io::ErrorKind::BrokenPipe.into()));
+        }
+        Ok(())
     }
 
     /// Renders one batch. On an error, sends it in a last piece and returns false.
