@@ -85,7 +85,11 @@ impl Admin {
         // A command can prefetch the topics with the client's first request, which goes to a bootstrap server. That
         // response is only used if an advertised broker is reachable too, because the cluster would otherwise look
         // usable when it is not.
-        let response = match self.router.cache().take_prefetched(&Prefetch::AllTopics) {
+        let response = match self
+            .router
+            .cache()
+            .take_prefetched(|prefetch| *prefetch == Prefetch::AllTopics)
+        {
             Some(prefetched) if self.any_connection().await.is_ok() => prefetched,
             _ => {
                 let make = |version| TopicScope::All.request(version);
@@ -229,10 +233,7 @@ impl Admin {
     pub async fn describe_leaders(&self, names: &[String]) -> Items<String, TopicDescription> {
         // If the client has prefetched this one topic together with the list of brokers, no request is needed.
         if let [name] = names
-            && let Some(response) = self
-                .router
-                .cache()
-                .take_prefetched(&Prefetch::Topic(name.as_str().into()))
+            && let Some(response) = self.router.cache().take_prefetched(|prefetch| prefetch.is_for(name))
             && let [topic] = &response.topics[..]
             && topic.error_code == ErrorCode::NONE.code()
         {
@@ -247,22 +248,9 @@ impl Admin {
     #[doc(hidden)]
     #[boxed]
     pub async fn describe_for_producer(&self, name: &str) -> Option<TopicDescription> {
-        let prefetched = [true, false].into_iter().find_map(|is_idempotent| {
-            let cache = self.router.cache();
-            let plain = Prefetch::Producer {
-                topic: name.into(),
-                is_idempotent,
-            };
-            let of_keys = Prefetch::ProducerOfKeys {
-                topic: name.into(),
-                is_idempotent,
-            };
+        let suits = |prefetch: &Prefetch| prefetch.is_of_writer() && prefetch.is_for(name);
 
-            cache
-                .take_prefetched(&plain)
-                .or_else(|| cache.take_prefetched(&of_keys))
-        });
-        if let Some(response) = prefetched
+        if let Some(response) = self.router.cache().prefetched(suits)
             && let [topic] = &response.topics[..]
             && topic.error_code == ErrorCode::NONE.code()
         {

@@ -176,11 +176,18 @@ impl MetadataCache {
         self.0.lock().prefetched = Some((prefetch, Received::now(response)));
     }
 
-    /// Removes and returns the prefetched response, if it is recent and was fetched for `expected`. It saves one
-    /// request.
-    pub fn take_prefetched(&self, expected: &Prefetch) -> Option<MetadataResponse> {
-        let (_, response) = self.0.lock().prefetched.take_if(|(prefetch, _)| prefetch == expected)?;
+    /// Removes and returns the prefetched response, if it is recent and its request `suits`. It saves one request.
+    pub fn take_prefetched(&self, suits: impl FnOnce(&Prefetch) -> bool) -> Option<MetadataResponse> {
+        let (_, response) = self.0.lock().prefetched.take_if(|(prefetch, _)| suits(prefetch))?;
         response.is_within(RECENT).then_some(response.value)
+    }
+
+    /// Like [`Self::take_prefetched`], but leaves the response for one more caller.
+    pub fn prefetched(&self, suits: impl FnOnce(&Prefetch) -> bool) -> Option<MetadataResponse> {
+        let state = self.0.lock();
+        let (prefetch, response) = state.prefetched.as_ref()?;
+
+        (suits(prefetch) && response.is_within(RECENT)).then(|| response.value.clone())
     }
 
     pub fn set_prefetched_configs(&self, response: DescribeConfigsResponse) {

@@ -183,6 +183,18 @@ pub enum Prefetch {
 }
 
 impl Prefetch {
+    /// Whether it is for this topic alone.
+    pub(crate) fn is_for(&self, name: &str) -> bool {
+        match self {
+            Self::Topic(topic) | Self::Producer { topic, .. } | Self::ProducerOfKeys { topic, .. } => **topic == *name,
+            Self::AllTopics | Self::Named(_) => false,
+        }
+    }
+
+    pub(crate) fn is_of_writer(&self) -> bool {
+        matches!(self, Self::Producer { .. } | Self::ProducerOfKeys { .. })
+    }
+
     pub(super) fn request(&self, version: i16) -> MetadataRequest {
         let scope = match self {
             Self::Named(named) => return named.request(version),
@@ -193,8 +205,7 @@ impl Prefetch {
         };
 
         // They tell a writer whether it may read the topic's configs.
-        let is_writer = matches!(self, Self::Producer { .. } | Self::ProducerOfKeys { .. });
-        let with_operations = is_writer && version >= FIRST_WITH_OPERATIONS;
+        let with_operations = self.is_of_writer() && version >= FIRST_WITH_OPERATIONS;
         scope
             .request(version)
             .with_include_topic_authorized_operations(with_operations)
