@@ -186,6 +186,11 @@ impl Router {
     /// Requests metadata until a node responds, for as long as the listener of the [`Observer`] waits for the cluster.
     /// This wait does not count against the timeout of the first call.
     pub async fn wait_for_first_answer(&self) {
+        // The first call then sends the prefetch.
+        if !self.observer().is_awaited() && self.cache().last_view().is_none() {
+            return;
+        }
+
         let mut backoff = self.backoff().for_connecting();
         // The command may have asked for topics to be fetched along with the first metadata.
         let mut prefetch = self.observer().0.prefetch.lock().take();
