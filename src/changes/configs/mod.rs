@@ -53,10 +53,21 @@ pub async fn topic_values<T: std::str::FromStr>(
     };
     let make_request = |_| DescribeConfigsRequest::default().with_resources(topics.iter().map(resource).collect());
 
-    let response = match admin
-        .request("describeConfigs", Target::Any, make_request, |_| Verdict::Done)
-        .await
-    {
+    let resources: Vec<_> = topics
+        .iter()
+        .map(|topic| ConfigResource::new(ResourceType::Topic, topic))
+        .collect();
+    let known = admin.known_configs(&resources, DescribeConfigsOptions::default()).await;
+
+    let response = match known.transpose() {
+        Some(known) => known,
+        None => {
+            admin
+                .request("describeConfigs", Target::Any, make_request, |_| Verdict::Done)
+                .await
+        }
+    };
+    let response = match response {
         Ok(response) => response,
         Err(e) => return topics.iter().map(|topic| (topic.clone(), Err(e.clone()))).collect(),
     };

@@ -158,6 +158,9 @@ impl Admin {
         requested: &[(TopicPartition, OffsetSpec)],
         isolation: IsolationLevel,
     ) -> NodeOutcomes<TopicPartition, OffsetInfo> {
+        // It limits only a lookup in tiered storage. The call's own timeout would make equal questions differ.
+        let timeout_ms = i32::try_from(self.request_timeout().as_millis()).unwrap_or(i32::MAX);
+
         let make = |version: i16| {
             let mut topics: IndexMap<&str, Vec<ListOffsetsPartition>> = IndexMap::new();
             for (tp, offset_spec) in requested {
@@ -174,7 +177,7 @@ impl Admin {
             let request = ListOffsetsRequest::default()
                 .with_replica_id(BrokerId(-1))
                 .with_topics(topics.into_iter().map(topic).collect())
-                .with_timeout_ms(if version >= 10 { self.timeout_ms() } else { 0 });
+                .with_timeout_ms(if version >= 10 { timeout_ms } else { 0 });
             if version < 2 {
                 return request;
             }

@@ -67,9 +67,11 @@ impl Admin {
     }
 
     /// Like [`Self::known_metadata`], for configs.
-    pub(super) async fn known_configs(
-        &self,
-        resources: &[ConfigResource],
+    #[doc(hidden)]
+    #[boxed]
+    pub async fn known_configs<'a>(
+        &'a self,
+        resources: &'a [ConfigResource],
         options: DescribeConfigsOptions,
     ) -> Result<Option<DescribeConfigsResponse>, ApiError> {
         let first = self.first_responses("describeConfigs").await?;
