@@ -106,14 +106,14 @@ impl Named {
 
     /// Leaves out patterns, and any other text that cannot be a topic's name.
     pub fn topics(names: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
-        let legal = names
-            .into_iter()
-            .filter(|name| crate::topic_name::is_legal(name.as_ref()));
+        let mut named = Self::default();
 
-        Self {
-            topics: legal.take(Self::MAX_NAMES).map(|name| name.as_ref().into()).collect(),
-            ..Self::default()
+        for name in names {
+            if named.topics.len() < Self::MAX_NAMES && crate::topic_name::is_legal(name.as_ref()) {
+                named.topics.insert(name.as_ref().into());
+            }
         }
+        named
     }
 
     /// Only for a command that would read the topics' configs anyway, because a denied request shows up in audit logs.

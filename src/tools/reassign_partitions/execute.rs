@@ -12,6 +12,7 @@ use kt_changes::reassign::replicas::{self, Assignment, Placement, Reassign};
 use kt_changes::reassign::{control, harms, survey, throttles};
 use kt_client::ApiError;
 use kt_client::admin::{Admin, DescribeClusterOptions, PartitionReassignment};
+use kt_client::net::metadata::Named;
 use kt_formats::wire::ErrorCode;
 use kt_formats::{TopicPartition, boxed};
 use kt_frame::args::time::parse_duration;
@@ -118,11 +119,15 @@ impl Verb for Args {
     async fn run(ui: &mut Ui, session: &Session, request: Request) -> CliResult {
         let access = session.begin_change(ui, request.is_dry_run);
 
-        let admin = connect(ui, session, access).await?;
         if !request.waiting.is_requested(session) {
+            let partitions = request.execute.plan.partitions.iter();
+            let session = &session.reading_once(Named::topics(partitions.map(|(partition, _)| &partition.topic)));
+
+            let admin = connect(ui, session, access).await?;
             return run(ui, session, &admin, &request.execute).await;
         }
 
+        let admin = connect(ui, session, access).await?;
         for option in request.unused_in_phases {
             ui.print_err(&format!("warning: {option} has no effect with --wait"))?;
         }

@@ -46,6 +46,7 @@ const ROWS: &[(&str, Repetitions)] = &[
     ("kt delete-records --topic t --before-offset 1", &[EXTENTS]),
     ("kt acls add --allow-principal User:a --operation Read --topic t", &[]),
     ("kt reassign-partitions --list", &[]),
+    ("kt reassign-partitions --execute --reassignment-json-file plan", &[]),
     ("echo k:v | kt produce t -K :", &[]),
     ("kt consume t -n 1", &[RANGE]),
 ];
@@ -71,6 +72,10 @@ fn count_reads(log: &str) -> BTreeMap<&str, usize> {
 fn no_verb_asks_twice() {
     let (user, _broker) = User::with_broker("--topic t:1");
     user.succeed("seq 9 | kt produce t && kt consume t -g g -n 9 && kt consume t -g h -n 9");
+    user.write(
+        "plan",
+        r#"{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[1]}]}"#,
+    );
 
     let mut faults = Vec::new();
     for (line, repetitions) in ROWS {

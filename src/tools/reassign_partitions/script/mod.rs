@@ -4,6 +4,7 @@ pub mod options;
 pub(crate) mod requests;
 
 use kt_client::admin::Admin;
+use kt_client::net::metadata::Named;
 use kt_frame::args::tool::{Line, Purpose, Tool};
 use kt_frame::cluster::{Access, Session, Target, log_client_error};
 use kt_frame::{CliError, CliResult, Parsed, Ui, runs};
@@ -61,6 +62,10 @@ async fn connect_and_act(ui: &mut Ui, session: &Session, opts: &Parsed, action: 
         // It removes throttles.
         Action::Verify => !opts.has(opt::PRESERVE_THROTTLES),
         Action::Generate | Action::List => false,
+    };
+    let session = &match action {
+        Action::Execute | Action::Generate => session.reading_once(Named::default()),
+        Action::Cancel | Action::List | Action::Verify => session.clone(),
     };
     let mut target =
         Target::open(ui, session, opts, Access::change_if(makes_changes)).map_err(CliError::into_exception)?;
