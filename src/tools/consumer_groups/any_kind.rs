@@ -1,5 +1,6 @@
 //! Serves the requests that do not say which kind their groups have.
 
+use kt_changes::groups::ahead::{self, Needs};
 use kt_changes::groups::kinds::{self, Batch};
 use kt_client::admin::Admin;
 use kt_formats::boxed;
@@ -8,15 +9,20 @@ use kt_frame::ui::Format;
 use kt_frame::ui::changes::report_failure;
 use kt_frame::{CliError, CliResult, Ui};
 
-use super::{DEFAULT_TIMEOUT, DescribeGroups, Groups, Service};
+use super::{DEFAULT_TIMEOUT, DescribeGroups, Groups, Kind, Service, View};
 use crate::front::failure;
 
 /// Describes the groups kind by kind. A group that cannot be described does not hide those of other batches.
 #[boxed(?Send)]
 pub(crate) async fn describe(ui: &mut Ui, session: &Session, admin: &Admin, request: &DescribeGroups) -> CliResult {
-    let batches = kinds::batches(admin, &request.groups)
-        .await
-        .map_err(|e| failure(ui, e))?;
+    // Most groups are consumer groups, so their offsets need not wait until the kind is known.
+    let offsets_ahead = async {
+        if request.view == View::Offsets {
+            ahead::read(admin, Kind::Consumer, &request.groups.names(), Needs::default()).await;
+        }
+    };
+    let (batches, ()) = tokio::join!(kinds::batches(admin, &request.groups), offsets_ahead);
+    let batches = batches.map_err(|e| failure(ui, e))?;
 
     // Each kind has its own columns.
     if ui.format() == Format::Csv {

@@ -85,14 +85,9 @@ impl<'a> Reset<'a> {
             waited => waited?,
         }
 
-        let needs = Needs {
-            commit_log: request.checks_commit(),
-            permissions: request.checks_commit(),
-            ..Needs::default()
-        };
         let (described, ()) = tokio::join!(
             Described::all(admin, kind, &groups),
-            ahead::read(admin, kind, &groups, needs)
+            ahead::read(admin, kind, &groups, request.needs())
         );
         if request.checks_first && kind == Kind::Consumer {
             refuse_streams_groups(admin, &described).await?;
@@ -265,6 +260,17 @@ impl<'a> Reset<'a> {
             coverage::warn_of_left_out(self.admin, self.request, all, front).await
         } else {
             coverage::refuse_hidden(self.admin, self.request, all).await
+        }
+    }
+}
+
+impl ResetOffsets {
+    /// What the reset reads of a group.
+    pub fn needs(&self) -> Needs {
+        Needs {
+            commit_log: self.checks_commit(),
+            permissions: self.checks_commit(),
+            ..Needs::default()
         }
     }
 }

@@ -1,5 +1,6 @@
 //! `kt groups reset` and `kt consumer-groups reset-offsets`
 
+use kt_changes::groups::ahead;
 use kt_changes::groups::kinds;
 use kt_changes::groups::reset::Scenario;
 use kt_client::net::metadata::Named;
@@ -59,7 +60,12 @@ impl Verb for AnyKindArgs {
 
         // A file may decide which groups these are, so their kind is found after it was read.
         let groups = resetter.request.reset.selected_groups().map_err(|e| failure(ui, e))?;
-        let batches = kinds::batches(&admin, &groups).await.map_err(|e| failure(ui, e))?;
+        let names = groups.names();
+        let (batches, ()) = tokio::join!(
+            kinds::batches(&admin, &groups),
+            ahead::read(&admin, Kind::Consumer, &names, resetter.request.reset.needs())
+        );
+        let batches = batches.map_err(|e| failure(ui, e))?;
 
         // A file does not record the kinds of its groups. A backup of one kind is still better than none.
         let is_backup = matches!(resetter.request.reset.scenario, Scenario::Current) && !executes;
