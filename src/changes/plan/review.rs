@@ -12,7 +12,7 @@ use kt_formats::boxed;
 use parking_lot::Mutex;
 
 use super::losses::{self, Cause, Loss};
-use super::{Edit, Gate, Resource, State, harms, stale, wording};
+use super::{Edit, Gate, Plans, Resource, State, harms, stale, wording};
 use crate::operations::Error;
 
 /// Who reviews the changes. By default nobody is there, and no harm is accepted.
@@ -96,17 +96,43 @@ impl Gate {
     /// Reviews changes before any of them is made. It does nothing for a script, or for a client without a gate.
     #[boxed]
     pub async fn review(admin: &Admin, edits: &[Edit], occasion: Occasion) -> Result<(), Error> {
+        Self::review_edits(admin, edits, occasion).await.map(drop)
+    }
+
+    /// Like [`Self::review`], and an answer counts only for the state that these plans would have replaced at the time of
+    /// the question. So a filter removes no ACL that was added meanwhile.
+    #[boxed]
+    pub async fn review_plans(
+        admin: &Admin,
+        edits: &[Edit],
+        mut plans: Plans,
+        occasion: Occasion,
+    ) -> Result<(), Error> {
+        if Self::asks(admin) {
+            plans.read(&Self::impatient(admin)).await;
+        }
+
+        if Self::review_edits(admin, edits, occasion).await? == Passed::Agreed {
+            let differences = plans.differences(admin).await;
+            if !differences.is_empty() {
+                return Err(Error::ChangedSinceQuestion(differences));
+            }
+        }
+        Ok(())
+    }
+
+    async fn review_edits(admin: &Admin, edits: &[Edit], occasion: Occasion) -> Result<Passed, Error> {
         let Some(gate) = Self::reviewing(admin) else {
-            return Ok(());
+            return Ok(Passed::Unasked);
         };
 
         // The new value of a list is known only once its plan has read the old one.
         let is_known = |edit: &&Edit| !matches!((&edit.thing, &edit.after), (Resource::Config { .. }, State::Unknown));
         let edits: Vec<Edit> = edits.iter().filter(is_known).cloned().collect();
 
-        gate.check(admin, &edits, occasion).await?;
+        let passed = gate.check(admin, &edits, occasion).await?;
         Self::accept(admin, edits);
-        Ok(())
+        Ok(passed)
     }
 
     /// The gate of this client, if [`Gate::review`] does anything for it.

@@ -88,7 +88,7 @@ impl AlterTopics {
         }
 
         let edits = [changes.configs.edits(), changes.growth_edits(admin).await].concat();
-        Gate::review(admin, &edits, Occasion::Named).await?;
+        Gate::review_plans(admin, &edits, changes.configs.clone().into(), Occasion::Named).await?;
         Ok(changes)
     }
 

@@ -304,7 +304,7 @@ async fn alter_all(ui: &mut Ui, session: &Session, admin: &Admin, request: &Alte
     if all.len() > 1 && !session.is_dry_run() {
         validate(admin, &all, &mut plans).await?;
     }
-    crate::front::review(ui, admin, &plans.edits(), request.occasion).await?;
+    crate::front::review_plans(ui, admin, plans, request.occasion).await?;
 
     let ends = apply_together(admin, config_changes(&all)).await;
 

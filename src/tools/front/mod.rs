@@ -6,7 +6,7 @@ mod warnings;
 
 use kt_changes::groups::Groups;
 use kt_changes::operations::{Error, Front, Progress, Warning};
-use kt_changes::plan::{Edit, Gate, Occasion};
+use kt_changes::plan::{Edit, Gate, Occasion, Plans};
 use kt_changes::topics::{Usage, expand_patterns, is_pattern};
 use kt_client::admin::{Admin, ListGroupsOptions};
 use kt_common::harm::Consent;
@@ -35,6 +35,14 @@ pub(crate) async fn review(ui: &mut Ui, admin: &Admin, edits: &[Edit], occasion:
     ui.flush()?;
 
     Gate::review(admin, edits, occasion).await.map_err(|e| failure(ui, e))
+}
+
+/// See [`Gate::review_plans`].
+pub(crate) async fn review_plans(ui: &mut Ui, admin: &Admin, plans: Plans, occasion: Occasion) -> CliResult {
+    ui.flush()?;
+
+    let reviewed = Gate::review_plans(admin, &plans.edits(), plans, occasion).await;
+    reviewed.map_err(|e| failure(ui, e))
 }
 
 /// Replaces the patterns among topic arguments by the topics that they match.

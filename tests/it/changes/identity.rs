@@ -120,6 +120,34 @@ fn an_answer_counts_only_for_the_topics_that_the_question_was_about() {
 }
 
 #[test]
+fn an_answer_counts_only_for_the_values_that_the_question_was_about() {
+    let (user, _broker) = User::with_broker("--topic t:1");
+    user.succeed("seq 9 | kt produce t && kt acls add t --allow-principal User:ann --operation Read");
+    let state = || user.succeed("kt configs describe t; kt acls list");
+
+    for (line, meanwhile) in [
+        (
+            "kt acls remove t",
+            "kt acls add t --deny-principal User:bob --operation Read",
+        ),
+        ("kt configs set t retention.ms=1", "kt configs set t retention.ms=-1"),
+        (
+            "kt topics alter t --config retention.ms=1",
+            "kt configs set t retention.ms=30d",
+        ),
+    ] {
+        let mut session = Session::start(user.command(line));
+        session.wait_for("[y/N]");
+        user.succeed(meanwhile);
+        let before = state();
+
+        session.press("y\n");
+        session.wait_for("has changed since the question");
+        assert_eq!((session.finish(), state()), (Some(1), before));
+    }
+}
+
+#[test]
 fn consent_to_delete_an_empty_topic_is_none_to_delete_records() {
     for line in [
         "kt undo",

@@ -179,7 +179,7 @@ pub(super) async fn review(
     // A protected context is asked about even with --force.
     let occasion = if is_forced { Occasion::Named } else { Occasion::Listed };
     let plan = Plan::of(removals.iter().map(|removal| removal.change.clone()));
-    let edits = plan.with_present(admin).await.edits();
+    let plan = plan.with_present(admin).await;
 
-    front::review(ui, admin, &edits, occasion).await
+    front::review_plans(ui, admin, plan.into(), occasion).await
 }
