@@ -80,6 +80,8 @@ impl Retention {
         let bytes = record.bytes();
         let timestamp = record.timestamp.unwrap_or(now_ms);
         let has_expired = self.limits.has_expired(timestamp, now_ms);
+        let next_check_ms = now_ms + self.limits.retention_ms.map_or(0, time_to_next_check_ms);
+        let outlives_next_check = !self.limits.has_expired(timestamp, next_check_ms);
 
         if self.sample.len() < SAMPLE_BYTES {
             self.sample.extend(key.iter().chain(record.value).take(SAMPLE_BYTES));
@@ -103,7 +105,7 @@ impl Retention {
             Fate::NoRecords if has_expired => Fate::Expired { first_ms: timestamp },
             Fate::Expired { first_ms } if timestamp - first_ms > self.limits.segment_ms => Fate::Deleted,
             Fate::Expired { .. } if log.bytes + bytes > self.limits.segment_bytes => Fate::Deleted,
-            Fate::NoRecords | Fate::Expired { .. } if !has_expired => Fate::Kept,
+            Fate::NoRecords | Fate::Expired { .. } if outlives_next_check => Fate::Kept,
             fate => fate,
         };
         log.bytes += bytes;
@@ -267,7 +269,7 @@ impl TargetTopic {
 
     /// Finds the partitions in which an earlier record keeps the new ones, because it outlives Kafka's next check.
     async fn find_unexpired(&mut self, retention: &mut Retention, retention_ms: i64) {
-        let margin_ms = CHECK_INTERVAL_MS.min(retention_ms / 2);
+        let margin_ms = time_to_next_check_ms(retention_ms);
         let unexpired = OffsetSpec::Timestamp((now_ms() - retention_ms + margin_ms).max(0));
 
         let mut lookups = Vec::new();
@@ -317,6 +319,11 @@ impl TargetTopic {
         self.report(Note::KeepsRecords { topic, config });
         true
     }
+}
+
+/// With a very short retention, even a new record expires before the next check, as the topic's owner intends.
+fn time_to_next_check_ms(retention_ms: i64) -> i64 {
+    CHECK_INTERVAL_MS.min(retention_ms / 2)
 }
 
 fn stored_share(sample: &[u8], compression: Compression) -> Option<f64> {

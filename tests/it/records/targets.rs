@@ -114,6 +114,8 @@ fn a_newer_record_keeps_the_expired_ones_of_its_segment() {
 
     // This one keeps nothing beyond Kafka's next check.
     user.write("expiring", record(now_ms - 3_600_000 + 240_000));
+    let both = "cat expiring old | kt produce alone --input-format jsonl";
+    user.fail(both, "older than the retention.ms");
     assert_silent(&user, "kt produce alone --input-format jsonl < expiring");
     user.fail(
         "kt produce alone --input-format jsonl < old",
