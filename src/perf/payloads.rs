@@ -38,7 +38,7 @@ pub(crate) const READY_KEY: &[u8] = b"ready";
 /// The name of the empty header that marks the records of a test.
 pub const TEST_HEADER: &str = "kt-perf";
 /// Fewer capital letters may be a word, such as the status of an order.
-const UNMISTAKABLE_LETTERS: usize = 10;
+const UNMISTAKABLE_LETTERS: usize = 20;
 
 /// Whether a record shows that a test of kt or of Kafka has written it.
 pub fn is_generated(record: &Record<'_>) -> bool {

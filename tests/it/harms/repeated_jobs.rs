@@ -105,10 +105,12 @@ fn a_benchmark_runs_after_a_reset_and_beside_another_test() {
 #[test]
 fn a_test_knows_its_records_by_their_mark_and_not_by_its_payload() {
     let (user, _broker) = User::with_broker("--topic orders:1 --topic load:1");
-    user.succeed("seq 5 | tee dump | kt produce orders && kt consume orders -g billing -n 1");
+    user.succeed(
+        "printf 'DISPATCHED\\n%.0s' 1 2 3 4 5 | tee dump | kt produce orders && kt consume orders -g billing -n 1",
+    );
     user.succeed("kt perf-test producer load -n 5 --payload-file dump && kt consume load -g billing -n 1");
 
-    for values in ["--payload-file dump", "--payload-monotonic"] {
+    for values in ["--payload-file dump", "--record-size 10"] {
         user.fail(&format!("kt perf-test producer orders -n 5 {values}"), "group billing");
     }
     assert_eq!(user.succeed("kt get-offsets --topic orders").trim(), "orders:0:5");
