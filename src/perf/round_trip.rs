@@ -15,6 +15,7 @@ use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 use rand::RngExt;
 
+use crate::payloads::TEST_HEADER;
 use crate::{Error, Host, Result};
 
 /// What to send.
@@ -29,8 +30,8 @@ pub struct Test {
     pub header_key: usize,
     /// `None`: null.
     pub header_value: Option<usize>,
-    /// One more header, after those.
-    pub mark: Option<(String, Vec<u8>)>,
+    /// Whether the records also get [`TEST_HEADER`].
+    pub is_marked: bool,
 }
 
 /// The ends of a topic's partitions. Waits up to `patience` for a topic that is new.
@@ -209,7 +210,9 @@ impl Sample {
         };
 
         let mut headers: Vec<_> = (0..test.headers).map(|_| header()).collect();
-        headers.extend(test.mark.clone().map(|(name, value)| (name, Some(value))));
+        if test.is_marked {
+            headers.push((TEST_HEADER.to_owned(), Some(Vec::new())));
+        }
 
         Self { key, value, headers }
     }

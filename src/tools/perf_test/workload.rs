@@ -16,7 +16,7 @@ use kt_perf::workload::files::Driver;
 use kt_perf::workload::{ClientProperties, MAX_DURATION, Pace, Values, Workload, WorkloadTest};
 
 use super::host::Live;
-use super::live_data::{Checks, record_mark};
+use super::live_data::Checks;
 use super::verdict::{self, Judging};
 use super::{OnSignal, Tuning, producer_properties, test_failed};
 
@@ -64,17 +64,10 @@ pub(crate) async fn run(ui: &mut Ui, session: &Session, cluster: Choice, mut req
         && let Some(checks) = Checks::connect(ui, &props.admin).await
     {
         let has_keys = request.workload.keys.count().is_some();
-        checks.before_writing(topic, has_keys).await?;
+        checks.before_writing(topic, &request.values.payload, has_keys).await?;
     }
 
     let description = describe(&request.workload, &request.values, target.bootstrap_servers());
-
-    // With consumers, each record has a stamp, which shows whose it is.
-    if request.workload.layout.groups == 0 {
-        let mark = record_mark(ui, &request.values.payload);
-        request.workload.headers.extend(mark);
-    }
-
     let test =
         WorkloadTest::new(request.workload, request.values, props, &request.judging.thresholds).map_err(test_failed)?;
     ui.print_err(&description)?;

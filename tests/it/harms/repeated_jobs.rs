@@ -127,6 +127,19 @@ fn a_test_knows_its_records_by_their_mark_and_not_by_its_payload() {
 }
 
 #[test]
+fn a_long_test_marks_enough_records_to_be_repeated_after_its_first_have_gone() {
+    let (user, _broker) = User::with_broker("--topic t:1");
+    let test = "kt perf-test producer t -n 11000 --payload-monotonic";
+    user.succeed(&format!("{test} && kt consume t -g billing -n 1"));
+
+    let records = user.succeed("kt consume t -o jsonl");
+    assert_eq!(records.lines().count(), 11_000);
+    assert_eq!(records.matches("kt-perf").count(), 10_000 + 15);
+
+    user.succeed(&format!("kt delete-records --topic t --before-offset 10050 && {test}"));
+}
+
+#[test]
 fn generated_data_and_performance_tests_share_a_topic_beside_a_consumer() {
     let (user, _broker) = User::with_broker("--topic t");
     let generate = r#"kt datagen t --sample '{"a":1}' -n 5"#;
