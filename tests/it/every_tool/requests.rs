@@ -22,6 +22,8 @@ const OFFSETS_OF_RESET: (&str, usize) = ("ListOffsets", 3);
 const TOPICS_OF_GROUP: (&str, usize) = ("Metadata", 3);
 /// The start, the end and the last stable offset.
 const RANGE: (&str, usize) = ("ListOffsets", 3);
+/// The state of the destinations' directories, and the directory of each replica for the rollback plan.
+const LOG_DIRS: (&str, usize) = ("DescribeLogDirs", 2);
 
 const ROWS: &[(&str, Repetitions)] = &[
     ("kt topics list", &[]),
@@ -46,7 +48,10 @@ const ROWS: &[(&str, Repetitions)] = &[
     ("kt delete-records --topic t --before-offset 1", &[EXTENTS]),
     ("kt acls add --allow-principal User:a --operation Read --topic t", &[]),
     ("kt reassign-partitions --list", &[]),
-    ("kt reassign-partitions --execute --reassignment-json-file plan", &[]),
+    (
+        "kt reassign-partitions --execute --reassignment-json-file plan",
+        &[LOG_DIRS],
+    ),
     ("echo k:v | kt produce t -K :", &[]),
     ("kt consume t -n 1", &[RANGE]),
 ];
