@@ -17,6 +17,7 @@ import org.apache.kafka.common.serialization.*;
 public class ReadBack {
     static final int LIMIT_MS = 8000;
     static final Duration LIMIT = Duration.ofMillis(LIMIT_MS);
+    static final String APPENDED = "appended by ReadBack";
 
     static String servers;
 
@@ -37,7 +38,7 @@ public class ReadBack {
             "max.block.ms", LIMIT_MS, "request.timeout.ms", LIMIT_MS / 2, "delivery.timeout.ms", LIMIT_MS);
 
         try (var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
-            return producer.send(new ProducerRecord<>(partition.topic(), 0, null, "new")).get().offset();
+            return producer.send(new ProducerRecord<>(partition.topic(), 0, null, APPENDED)).get().offset();
         } catch (ExecutionException refused) {
             try (var consumer = consumer(1)) {
                 return consumer.endOffsets(List.of(partition), Duration.ofSeconds(2)).get(partition) - 1;
@@ -62,7 +63,8 @@ public class ReadBack {
 
             while (next <= lastOffset) {
                 for (ConsumerRecord<String, String> record : consumer.poll(LIMIT)) {
-                    if (record.offset() != lastOffset) {
+                    // The producer is not idempotent, so a slow response makes it append its record twice.
+                    if (record.offset() != lastOffset && !APPENDED.equals(record.value())) {
                         read.add(record);
                     }
                 }
