@@ -54,7 +54,7 @@ impl Applications {
         self.groups.iter().find(|group| !is_unused(group, &self.survey))
     }
 
-    /// If not, groups may be missing.
+    /// Whether no request of the survey has failed. Otherwise groups may be missing.
     pub fn has_all_brokers_answered(&self) -> bool {
         self.survey.failure.is_none()
     }

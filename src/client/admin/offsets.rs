@@ -158,7 +158,8 @@ impl Admin {
         requested: &[(TopicPartition, OffsetSpec)],
         isolation: IsolationLevel,
     ) -> NodeOutcomes<TopicPartition, OffsetInfo> {
-        // It limits only a lookup in tiered storage. The call's own timeout would make equal questions differ.
+        // The broker uses this timeout only for a lookup in tiered storage. It is the same for all calls, so that two
+        // requests for the same offsets have the same bytes, and the second can reuse the response to the first.
         let timeout_ms = i32::try_from(self.request_timeout().as_millis()).unwrap_or(i32::MAX);
 
         let make = |version: i16| {

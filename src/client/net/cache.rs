@@ -4,7 +4,8 @@
 //! Cached leaders route only a first attempt. Retries and the results that a command prints use fresh metadata.
 //!
 //! It has four parts: the *view*, which is the cluster's id and list of nodes; the topics with their leaders; the
-//! coordinators of groups; and a *prefetched* response, which came with the first view and has the topics that the command will ask for first.
+//! coordinators of groups; and a *prefetched* response, which came with the first view and has the topics that the
+//! command will ask for first.
 
 use std::collections::HashMap;
 use std::sync::Arc;

@@ -186,7 +186,7 @@ impl Router {
     /// Requests metadata until a node responds, for as long as the listener of the [`Observer`] waits for the cluster.
     /// This wait does not count against the timeout of the first call.
     pub async fn wait_for_first_answer(&self) {
-        // The first call then sends the prefetch.
+        // Nobody waits for a first answer here, so the prefetch is left for the client's first call to send.
         if !self.observer().is_awaited() && self.cache().last_view().is_none() {
             return;
         }

@@ -86,9 +86,9 @@ pub struct Target {
     pub(crate) dialect: Dialect,
     access: Access,
     gate: Option<Arc<Gate>>,
-    /// The clients that the commands of a batch share.
     /// See [`Session::reading_once`].
     named: Option<Named>,
+    /// The clients that the commands of a batch share.
     pool: Option<Arc<Pool>>,
     /// See [`Admin::offline`].
     trial: Option<Arc<AtomicBool>>,
