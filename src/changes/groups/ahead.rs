@@ -21,10 +21,10 @@ pub struct Needs {
 /// Does nothing for several groups, whose steps batch their requests in different ways.
 #[boxed]
 pub async fn read(admin: &Admin, kind: Kind, groups: &[String], needs: Needs) {
-    let ([group], Kind::Consumer) = (groups, kind) else {
+    let [group] = groups else {
         return;
     };
-    if !admin.keeps_readings() {
+    if kind != Kind::Consumer || !admin.keeps_readings() {
         return;
     }
 

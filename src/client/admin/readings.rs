@@ -75,10 +75,12 @@ impl Admin {
         options: DescribeConfigsOptions,
     ) -> Result<Option<DescribeConfigsResponse>, ApiError> {
         let first = self.first_responses("describeConfigs").await?;
-        let configs = first.as_ref().and_then(|first| first.configs.as_ref());
-        let Some(configs) = configs.filter(|_| !options.include_documentation) else {
+        let Some(configs) = first.as_ref().and_then(|first| first.configs.as_ref()) else {
             return Ok(None);
         };
+        if options.include_documentation {
+            return Ok(None);
+        }
 
         let mut response = DescribeConfigsResponse::default();
         for resource in resources {

@@ -141,7 +141,9 @@ impl Nodes {
         self.observer.note_round_trip(self.cluster.pool.round_trip());
 
         cache.set_view(&view);
-        if let (Some(prefetch), Some(prefetched)) = (prefetch, refreshed.prefetched) {
+        if let Some(prefetch) = prefetch
+            && let Some(prefetched) = refreshed.prefetched
+        {
             self.keep(prefetch, prefetched);
         }
         Ok(view)

@@ -50,7 +50,8 @@ impl Nodes {
     /// controllers prefetches nothing.
     pub(super) async fn fetch_view(&self, conn: &Conn, prefetch: Option<&Prefetch>) -> Result<Refreshed, ApiError> {
         let timeout = self.config.request_timeout;
-        let Some(prefetch) = prefetch.filter(|_| !self.config.to_controllers) else {
+        let prefetch = if self.config.to_controllers { None } else { prefetch };
+        let Some(prefetch) = prefetch else {
             let view = View::fetch(conn, self.config.to_controllers, timeout.into()).await?;
             return Ok(Refreshed { view, prefetched: None });
         };
