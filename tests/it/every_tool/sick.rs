@@ -72,21 +72,39 @@ fn can_do_without_a_broker(line: &Line) -> bool {
     !asks_all.iter().any(|start| line.command.starts_with(start))
 }
 
-/// The cluster needs some seconds to notice a dead broker, so the tools are sent to it first.
+/// The cluster needs 4 to 6 s to notice a dead broker, so the tools are sent to it first. A reader waits for 10 s.
+///
+/// A hundred tools that start at once can hold up the nodes for a second. With the default timeouts, the cluster would
+/// then fence a healthy broker, or elect another controller, which counts the dead broker's silence from zero.
 fn slow_to_notice() -> Cluster {
-    Cluster::start(&["--override", "broker.session.timeout.ms=16000"])
+    Cluster::start(&[
+        "--override",
+        "broker.session.timeout.ms=16000",
+        "--override",
+        "controller.quorum.fetch.timeout.ms=60000",
+    ])
+}
+
+/// A node whose loss needs no election.
+fn not_the_controller(cluster: &Cluster) -> i64 {
+    let shown = cluster.control("show nodes");
+    let nodes = shown["nodes"].as_array().expect("a list of nodes");
+    let node = nodes.iter().rfind(|node| node["controller"] == false);
+
+    node.expect("one of three")["node"].as_i64().expect("an id")
 }
 
 #[test]
 fn a_dead_leader() {
     let cluster = slow_to_notice();
     let _registry = cluster.home.prepare(3);
+    let node = not_the_controller(&cluster);
     for partition in ["t-0", "t-1", "w-0", "w-1", "echo-0"] {
-        cluster.control(&format!("move leader {partition} 3"));
+        cluster.control(&format!("move leader {partition} {node}"));
     }
     run_all(
         &cluster.home,
-        || drop(cluster.control("kill 3")),
+        || drop(cluster.control(&format!("kill {node}"))),
         can_do_without_a_broker,
     );
 }
@@ -95,6 +113,7 @@ fn a_dead_leader() {
 fn a_dead_coordinator() {
     let cluster = slow_to_notice();
     let _registry = cluster.home.prepare(3);
+    let node = not_the_controller(&cluster);
     for group in [
         "billing",
         "reader",
@@ -105,12 +124,12 @@ fn a_dead_coordinator() {
         "share-perf",
         "verifier",
     ] {
-        cluster.control(&format!("move group {group} 2"));
+        cluster.control(&format!("move group {group} {node}"));
     }
-    cluster.control("move transaction tx 2");
+    cluster.control(&format!("move transaction tx {node}"));
     run_all(
         &cluster.home,
-        || drop(cluster.control("kill 2")),
+        || drop(cluster.control(&format!("kill {node}"))),
         can_do_without_a_broker,
     );
 }
@@ -136,11 +155,12 @@ fn a_silent_first_bootstrap_server() {
 
 #[test]
 fn an_offline_partition() {
-    let cluster = Cluster::start(&[]);
+    let cluster = slow_to_notice();
     let _registry = cluster.home.prepare(1);
+    let node = not_the_controller(&cluster);
     run_all(
         &cluster.home,
-        || drop(cluster.control("stop 2")),
+        || drop(cluster.control(&format!("stop {node}"))),
         |line| line.command.starts_with("topics"),
     );
 }
