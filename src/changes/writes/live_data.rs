@@ -166,11 +166,6 @@ impl TargetTopic {
             )));
         }
 
-        // A user who may only write sees neither records nor groups, and must still be able to repeat a test.
-        if !authors.contains(&Author::Other) {
-            return None;
-        }
-
         let is_listing_whole = found.is_some_and(|found| found.has_all_brokers_answered());
         if is_listing_whole && matches!(Visibility::lists_all_groups(admin).await, Truth::Yes) {
             return None;

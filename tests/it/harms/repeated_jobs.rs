@@ -177,3 +177,21 @@ fn a_topic_with_fewer_replicas_than_its_min_isr_is_not_below_it() {
     assert!(user.rows("kt topics describe --under-min-isr-partitions").is_empty());
     assert_eq!(user.rows("kt topics describe --at-min-isr-partitions").len(), 1);
 }
+
+#[test]
+fn a_user_who_may_only_write_cannot_tell_whose_the_records_are() {
+    let (user, _broker) = User::with_broker(
+        "--topic orders:1 --topic empty:1 --override allow.everyone.if.no.acl.found=true \
+         --override authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+    );
+    user.succeed("echo paid | kt produce orders && kt consume orders -g billing -n 1");
+    user.succeed("kt acls add --allow-principal User:ANONYMOUS --operation Write --topic '*'");
+    user.succeed("kt acls add --allow-principal User:admin --operation All --group '*'");
+    user.succeed("kt acls add --allow-principal User:admin --operation All --cluster");
+
+    user.fail("kt perf-test producer orders -n 5", "records that kt cannot read");
+    assert_eq!(user.succeed("kt get-offsets --topic orders").trim(), "orders:0:1");
+
+    user.succeed("kt perf-test producer empty -n 5");
+    user.succeed("kt perf-test producer empty -n 5 --accept test-on-live-data");
+}
