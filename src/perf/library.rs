@@ -3,12 +3,11 @@
 use std::fmt;
 use std::sync::Arc;
 
+use kt_changes::writes::Admission;
 use kt_client::ApiError;
-use kt_client::bulk::BulkProducer;
 use kt_client::librdkafka::{self, own_defaults};
 use kt_client::produce::{Destination, TopicIdentity, max_block, wait_on_metadata};
 use kt_client::producer::burst::{BurstProducer, Reports};
-use kt_client::producer::native::NativeProducer;
 use kt_client::props::Properties;
 
 use crate::{Error, Result};
@@ -96,20 +95,17 @@ impl Topic {
     }
 
     /// Returns a producer that is ready for its first record.
-    #[expect(
-        clippy::disallowed_methods,
-        reason = "perf-test has passed the gate before it starts a test"
-    )]
     pub async fn connect(
         self,
+        admission: Admission,
         props: Properties,
         reports: Arc<dyn Reports>,
     ) -> Result<Arc<dyn BurstProducer>, ApiError> {
         let Some(destination) = self.destination else {
-            return Ok(Arc::new(NativeProducer::connect(&props, &self.name, reports).await?));
+            return Ok(Arc::new(admission.start_native(&props, &self.name, reports).await?));
         };
 
-        let create = move || BulkProducer::new(&props, &self.name, destination, reports);
+        let create = move || admission.start_bulk(&props, &self.name, destination, reports);
         let created = tokio::task::spawn_blocking(create).await;
         Ok(Arc::new(created.map_err(|e| ApiError::kafka(e.to_string()))??))
     }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures_util::FutureExt;
+use kt_changes::writes::Admission;
 use kt_client::producer::arrivals::{Arrivals, Shortfall};
 use kt_client::producer::statistics::Statistics;
 use kt_client::props::Properties;
@@ -72,6 +73,7 @@ pub struct Options {
 /// A test that can be run any number of times.
 #[derive(Debug)]
 pub struct ProducerTest {
+    admission: Admission,
     topic: String,
     props: Properties,
     options: Options,
@@ -206,7 +208,7 @@ impl Gauge for Measurements {
 impl ProducerTest {
     /// # Errors
     /// The properties are not valid for a producer.
-    pub fn new(plan: Plan, options: Options) -> Result<Self> {
+    pub fn new(admission: Admission, plan: Plan, options: Options) -> Result<Self> {
         options.library.check_producer(&plan.props)?;
 
         let load = Load {
@@ -240,6 +242,7 @@ impl ProducerTest {
         };
 
         Ok(Self {
+            admission,
             topic: plan.topic,
             props: plan.props,
             options,
@@ -349,7 +352,7 @@ impl ProducerTest {
         let count = self.options.clients;
         let clients = (0..count).map(|index| library::of_client(&self.props, count, index));
 
-        let generators = Generator::connect_all(&topic, clients, &self.shape, meter.clone()).await?;
+        let generators = Generator::connect_all(&self.admission, &topic, clients, &self.shape, meter.clone()).await?;
         Ok((topic, generators))
     }
 

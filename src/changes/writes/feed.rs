@@ -6,7 +6,7 @@ use futures_util::stream::BoxStream;
 use kt_client::producer;
 use tokio::time::Instant;
 
-use super::Block;
+use super::{Admission, Block};
 
 const READ_AHEAD_TIME: Duration = Duration::from_secs(2);
 const READ_AHEAD_BYTES: u64 = 32 << 20;
@@ -67,7 +67,7 @@ pub trait Feed {
     }
 
     /// Has the brokers create the missing topic, as the first record would.
-    async fn create_topic(&mut self) -> Result<(), producer::Error>;
+    async fn create_topic(&mut self, admission: &Admission) -> Result<(), producer::Error>;
 
     fn topic_state(&self) -> TopicState;
 }

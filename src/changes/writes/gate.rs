@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use kt_client::ApiError;
 use kt_client::admin::Admin;
-use kt_client::producer::{self, Producer};
+use kt_client::producer;
 use kt_client::props::Properties;
 use kt_common::command::Command;
 use kt_common::harm::{Consent, Harm, HarmId, Refused};
@@ -18,7 +18,7 @@ use kt_records::path::Part;
 
 use super::imports::Logs;
 use super::topic::TargetTopic;
-use super::{Block, Feed, Input, InputError, Note, Outline, Test, TopicState};
+use super::{Admission, Block, Feed, Input, InputError, Note, Outline, Test, TopicState};
 use crate::plan::Gate;
 
 /// Why records must not be sent.
@@ -59,23 +59,6 @@ pub struct Writer {
     pub prefetches_producer_id: bool,
     /// Set if the records are made up.
     pub test: Option<Test>,
-}
-
-/// Shows that records have passed the gate.
-#[derive(Clone, Debug)]
-pub struct Admission(());
-
-impl Admission {
-    /// # Errors
-    /// See [`Producer::start`].
-    #[expect(clippy::disallowed_methods, reason = "this is the gate")]
-    pub async fn start_producer(
-        &self,
-        admin: &Admin,
-        options: producer::Options,
-    ) -> std::result::Result<Producer, producer::Error> {
-        Producer::start(admin.clone(), options).await
-    }
 }
 
 #[derive(Debug)]
@@ -175,6 +158,14 @@ impl WriteGate {
         // The records have their final partitions only now.
         self.check_keys(block).await?;
         self.check_schema_ids(block).await?;
+
+        Ok(Admission(()))
+    }
+
+    /// Like [`Self::admit`], for a performance test. It makes up its records later, so `test` describes them.
+    pub async fn admit_test(&mut self, test: Test) -> Result<Admission> {
+        self.writer.test = Some(test);
+        self.admit_topic().await?;
 
         Ok(Admission(()))
     }
@@ -286,7 +277,7 @@ impl WriteGate {
             self.topic.create_for(needs).await?;
         }
         if is_import || needs_facts {
-            feed.create_topic().await?;
+            feed.create_topic(&Admission(())).await?;
         }
         Ok(())
     }
@@ -342,13 +333,13 @@ struct SingleBlock {
 }
 
 impl Feed for SingleBlock {
-    async fn create_topic(&mut self) -> std::result::Result<(), producer::Error> {
+    async fn create_topic(&mut self, admission: &Admission) -> std::result::Result<(), producer::Error> {
         let options = producer::Options {
             creates_topics: self.creation_timeout,
             ..producer::Options::default()
         };
 
-        let producer = Admission(()).start_producer(&self.admin, options).await?;
+        let producer = admission.start_producer(&self.admin, options).await?;
         producer.destination(&self.topic, None).await?;
 
         self.is_created = true;

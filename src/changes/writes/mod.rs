@@ -6,6 +6,7 @@
 //!
 //! Start at `gate`. `topic` has what the gate has read, and each other file has one check.
 
+mod admission;
 mod block;
 mod creation;
 mod erasure;
@@ -28,10 +29,11 @@ mod single;
 mod subjects;
 mod topic;
 
+pub use self::admission::Admission;
 pub use self::block::{Block, Details, Outline, Places};
 pub use self::erasure::{Erasure, Miss};
 pub use self::feed::{Feed, Input, InputError, Skimmed, TopicState};
-pub use self::gate::{Admission, Error, WriteGate, Writer};
+pub use self::gate::{Error, WriteGate, Writer};
 pub use self::limits::Limits;
 pub use self::live_data::{MarkedPayload, Test};
 pub use self::name::may_create_topics;

@@ -8,6 +8,7 @@ use std::collections::VecDeque;
 use std::fmt;
 use std::sync::{Arc, OnceLock};
 
+use kt_changes::writes::Admission;
 use kt_client::ApiError;
 use kt_client::backlog::Backlog;
 use kt_client::produce::{self, Carried, Destination, KeyAndValue, OutgoingRecord, Producer, TopicIdentity};
@@ -45,6 +46,8 @@ pub struct Engine {
     /// The topic, if it was looked up for librdkafka.
     found: Option<(Destination, TopicIdentity)>,
     librdkafka: Option<Producer>,
+    /// That of librdkafka's records, with which the own producer takes them over.
+    admission: Option<Admission>,
     handles: Arc<OnceLock<Handles>>,
     has_handed_over: bool,
     keeps_receipts: bool,
@@ -62,10 +65,6 @@ impl fmt::Debug for Engine {
 
 impl Engine {
     /// `given` are the properties that the user has set.
-    #[expect(
-        clippy::disallowed_methods,
-        reason = "only the sender gives it records, after the gate"
-    )]
     pub fn new(props: &Properties, given: &Properties, settings: &sender::Settings) -> Result<Self, ApiError> {
         // Both producers reject the same settings.
         let effective = kt_client::librdkafka::producer(props)?.props;
@@ -82,6 +81,7 @@ impl Engine {
             options: None,
             found: None,
             librdkafka: None,
+            admission: None,
             handles: Arc::default(),
             has_handed_over: false,
             keeps_receipts: false,
@@ -108,7 +108,7 @@ impl Engine {
     }
 
     /// Starts the producer that suits the topic, and returns the number of its partitions.
-    pub(super) async fn find(&mut self) -> Result<usize, ApiError> {
+    pub(super) async fn find(&mut self, admission: &Admission) -> Result<usize, ApiError> {
         if let Some(options) = self.options
             && self.found.is_none()
         {
@@ -121,7 +121,7 @@ impl Engine {
             }
 
             if destination.suits_librdkafka() {
-                self.start_librdkafka(fitted, options)?;
+                self.start_librdkafka(admission, fitted, options)?;
             }
             self.found = Some((destination, identity));
 
@@ -130,20 +130,21 @@ impl Engine {
             }
         }
 
-        self.stream.connect().await
+        admission.connect_stream(&mut self.stream).await
     }
 
-    #[expect(
-        clippy::disallowed_methods,
-        reason = "only the sender gives it records, after the gate"
-    )]
-    fn start_librdkafka(&mut self, destination: Destination, options: LibrdkafkaOptions) -> Result<(), ApiError> {
+    fn start_librdkafka(
+        &mut self,
+        admission: &Admission,
+        destination: Destination,
+        options: LibrdkafkaOptions,
+    ) -> Result<(), ApiError> {
         let mut props = self.props.clone();
         if options.may_widen_buffer {
             produce::widen_buffer(&mut props, destination);
         }
 
-        let producer = Producer::new(&props, destination)?;
+        let producer = admission.start_librdkafka(&props, destination)?;
         if options.spreads_keyless {
             producer.spread_keyless();
         }
@@ -156,6 +157,7 @@ impl Engine {
             acknowledged: Box::new(producer.acknowledged()),
         });
         self.librdkafka = Some(producer);
+        self.admission = Some(admission.clone());
         Ok(())
     }
 
@@ -182,11 +184,13 @@ impl Engine {
     /// # Errors
     /// The own producer cannot connect. The records that were left have failed.
     pub(super) async fn hand_over(&mut self) -> Result<(), ApiError> {
-        if let Some(producer) = self.active() {
+        if let Some(producer) = self.active()
+            && let Some(admission) = &self.admission
+        {
             let carried = producer.flush();
             self.carried.extend(carried);
 
-            let connected = self.stream.connect().await;
+            let connected = admission.connect_stream(&mut self.stream).await;
             self.has_handed_over = true;
 
             if let Err(e) = connected {

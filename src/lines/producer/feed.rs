@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use futures_util::stream::{self, BoxStream};
-use kt_changes::writes::{Block, Feed, Input, InputError, Skimmed, TopicState};
+use kt_changes::writes::{Admission, Block, Feed, Input, InputError, Skimmed, TopicState};
 use kt_client::producer;
 
 use super::{Blocks, Parser, Sender};
@@ -51,8 +51,8 @@ impl Feed for LineFeed<'_> {
     }
 
     /// The first record reports a failure.
-    async fn create_topic(&mut self) -> Result<(), producer::Error> {
-        self.sender.prepare_topic().await;
+    async fn create_topic(&mut self, admission: &Admission) -> Result<(), producer::Error> {
+        self.sender.prepare_topic(admission).await;
         Ok(())
     }
 

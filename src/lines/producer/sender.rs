@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use kt_changes::writes::{TopicState, WriteGate};
+use kt_changes::writes::{Admission, TopicState, WriteGate};
 use kt_client::ApiError;
 use kt_client::produce::OutgoingRecord;
 use kt_client::producer::record::{FailedRecord, Failure, Receipt};
@@ -121,14 +121,14 @@ impl Sender {
         blocks: &mut Blocks,
         mut records: Records,
     ) -> Result {
-        self.admit(reporter, blocks, &mut records).await?;
+        let admission = self.admit(reporter, blocks, &mut records).await?;
 
         let warnings = blocks.parser().writer.take_new_warnings();
         for warning in warnings.iter().chain(&records.warnings) {
             reporter.note(warning)?;
         }
 
-        let sent = self.send_admitted(reporter, &records).await;
+        let sent = self.send_admitted(reporter, &admission, &records).await;
         let state = self.topic_state();
         if let Some(gate) = &mut self.gate {
             gate.after_sending(records.block, state);
@@ -138,10 +138,15 @@ impl Sender {
         sent
     }
 
-    async fn admit(&mut self, reporter: &mut dyn Reporter, blocks: &mut Blocks, records: &mut Records) -> Result {
+    async fn admit(
+        &mut self,
+        reporter: &mut dyn Reporter,
+        blocks: &mut Blocks,
+        records: &mut Records,
+    ) -> Result<Admission> {
         // The gate's feed borrows the sender.
         let Some(mut gate) = self.gate.take() else {
-            return Ok(());
+            return Ok(Admission::of_script());
         };
 
         let parser = blocks.parser();
@@ -155,7 +160,7 @@ impl Sender {
 
         self.gate = Some(gate);
         self.report_notes(reporter)?;
-        Ok(admitted.map(drop)?)
+        Ok(admitted?)
     }
 
     /// Call this when the whole input has been written. It reports what the gate can tell only then.
@@ -173,11 +178,11 @@ impl Sender {
         Ok(())
     }
 
-    async fn send_admitted(&mut self, reporter: &mut dyn Reporter, records: &Records) -> Result {
+    async fn send_admitted(&mut self, reporter: &mut dyn Reporter, admission: &Admission, records: &Records) -> Result {
         if records.block.details.is_empty() {
-            self.send_pairs(reporter, records).await?;
+            self.send_pairs(reporter, admission, records).await?;
         } else {
-            self.send_with_details(reporter, records).await?;
+            self.send_with_details(reporter, admission, records).await?;
         }
 
         match records.wrong.as_ref().filter(|_| !self.is_over()) {
@@ -189,7 +194,12 @@ impl Sender {
         }
     }
 
-    async fn send_with_details(&mut self, reporter: &mut dyn Reporter, records: &Records) -> Result {
+    async fn send_with_details(
+        &mut self,
+        reporter: &mut dyn Reporter,
+        admission: &Admission,
+        records: &Records,
+    ) -> Result {
         let pairs = records.block.pairs().into_iter();
 
         for (((key, value), details), line) in pairs.zip(&records.block.details).zip(&records.lines) {
@@ -204,14 +214,15 @@ impl Sender {
                 timestamp: details.timestamp,
                 ..OutgoingRecord::default()
             };
-            self.send(reporter, outgoing, &details.headers, *line).await?;
+            self.send(reporter, admission, outgoing, &details.headers, *line)
+                .await?;
             self.sent.fetch_add(1, Ordering::Relaxed);
             self.last_sent_line = *line;
         }
         Ok(())
     }
 
-    async fn send_pairs(&mut self, reporter: &mut dyn Reporter, records: &Records) -> Result {
+    async fn send_pairs(&mut self, reporter: &mut dyn Reporter, admission: &Admission, records: &Records) -> Result {
         let pairs = records.block.pairs();
         let partition = self.settings.partition;
         let mut done = 0;
@@ -230,7 +241,8 @@ impl Sender {
                     .send_some(partition, &pairs[done..], &records.lines[done..], &is_stopped)
                     .await
             } else {
-                self.send(reporter, record, &Vec::new(), records.lines[done]).await?;
+                self.send(reporter, admission, record, &Vec::new(), records.lines[done])
+                    .await?;
                 1
             };
             self.sent.fetch_add(sent as u64, Ordering::Relaxed);
@@ -243,6 +255,7 @@ impl Sender {
     async fn send(
         &mut self,
         reporter: &mut dyn Reporter,
+        admission: &Admission,
         record: OutgoingRecord<'_>,
         headers: &ByteHeaders,
         line: u64,
@@ -263,7 +276,7 @@ impl Sender {
             self.hand_over().await;
         }
         if !self.topic_is_known {
-            let partitions = self.find_topic().await;
+            let partitions = self.find_topic(admission).await;
             if let (Some(partition), Ok(count)) = (self.settings.partition, &partitions)
                 && usize::try_from(partition).is_ok_and(|n| n >= *count)
             {
@@ -282,7 +295,7 @@ impl Sender {
 
         // The topic's first record may not suit librdkafka either.
         if !self.producer.takes(&record, headers) {
-            return Box::pin(self.send(reporter, record, headers, line)).await;
+            return Box::pin(self.send(reporter, admission, record, headers, line)).await;
         }
 
         let topic = &self.settings.topic;
@@ -314,9 +327,9 @@ impl Sender {
     }
 
     /// Does what the first record would do, which may create the topic. That record reports a failure.
-    pub(super) async fn prepare_topic(&mut self) {
+    pub(super) async fn prepare_topic(&mut self, admission: &Admission) {
         if !self.topic_is_known && !self.lacks_transaction() {
-            self.topic_is_known = self.find_topic().await.is_ok();
+            self.topic_is_known = self.find_topic(admission).await.is_ok();
         }
     }
 
@@ -325,7 +338,7 @@ impl Sender {
     }
 
     /// Returns the number of its partitions.
-    async fn find_topic(&mut self) -> Result<usize, ApiError> {
+    async fn find_topic(&mut self, admission: &Admission) -> Result<usize, ApiError> {
         if let Some((at, error)) = &self.lookup_failure
             && (self.settings.holds_back || at.elapsed() < LOOKUP_FAILURE_TIME)
             && self.settings.remembers_failed_lookup
@@ -333,7 +346,7 @@ impl Sender {
             return Err(error.clone());
         }
 
-        let found = self.producer.find().await;
+        let found = self.producer.find(admission).await;
         found.inspect_err(|e| self.lookup_failure = Some((Instant::now(), e.clone())))
     }
 

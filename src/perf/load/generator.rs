@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use futures_util::future::try_join_all;
+use kt_changes::writes::Admission;
 use kt_client::ApiError;
 use kt_client::producer::burst::{BurstProducer, Reports};
 use kt_client::props::Properties;
@@ -33,12 +34,13 @@ pub(crate) struct Generator {
 impl Generator {
     /// Connects one producer for each set of properties, all at once.
     pub async fn connect_all(
+        admission: &Admission,
         topic: &Topic,
         clients: impl Iterator<Item = Properties>,
         shape: &Shape,
         reports: Arc<dyn Reports>,
     ) -> Result<Vec<Self>, ApiError> {
-        let connecting = clients.map(|props| topic.clone().connect(props, reports.clone()));
+        let connecting = clients.map(|props| topic.clone().connect(admission.clone(), props, reports.clone()));
         let producers = try_join_all(connecting).await?;
 
         let generators = (0..).zip(producers).map(|(index, producer)| Self {

@@ -16,6 +16,7 @@ mod session;
 use std::sync::Arc;
 use std::time::Duration;
 
+use kt_changes::writes::Admission;
 use kt_client::ConnectConfig;
 use kt_client::admin::Admin;
 use kt_client::props::Properties;
@@ -125,6 +126,7 @@ pub struct ClientProperties {
 /// A test that can be run any number of times.
 #[derive(Debug)]
 pub struct WorkloadTest {
+    admission: Admission,
     workload: Workload,
     props: ClientProperties,
     shape: Shape,
@@ -146,7 +148,13 @@ pub struct Outcome {
 impl WorkloadTest {
     /// # Errors
     /// The properties are not valid for a producer or for a consumer.
-    pub fn new(workload: Workload, values: Values, props: ClientProperties, thresholds: &[Threshold]) -> Result<Self> {
+    pub fn new(
+        admission: Admission,
+        workload: Workload,
+        values: Values,
+        props: ClientProperties,
+        thresholds: &[Threshold],
+    ) -> Result<Self> {
         workload.library.check_producer(&props.producer)?;
         member::check(&props.consumer)?;
 
@@ -175,6 +183,7 @@ impl WorkloadTest {
         };
 
         Ok(Self {
+            admission,
             workload,
             props,
             shape,

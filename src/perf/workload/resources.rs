@@ -6,9 +6,10 @@ use std::time::Duration;
 
 use futures_util::FutureExt;
 use futures_util::future::{join, try_join_all};
+use kt_changes::writes::Admission;
 use kt_client::admin::{Admin, IsolationLevel, NewTopic, OffsetAndMetadata, OffsetSpec};
 use kt_client::librdkafka::own_defaults;
-use kt_client::producer::{self, Outgoing, Producer};
+use kt_client::producer::{self, Outgoing};
 use kt_client::props::Properties;
 use kt_client::{ApiError, ConnectConfig};
 use kt_formats::TopicPartition;
@@ -138,11 +139,7 @@ impl Resources {
 
     /// Writes one record without a stamp to each partition. That waits for the leaders, and a group that has read all of
     /// them is ready.
-    #[expect(
-        clippy::disallowed_methods,
-        reason = "perf-test has passed the gate before it starts a test"
-    )]
-    pub async fn write_first_records(&self, props: &Properties) -> Result<(), ApiError> {
+    pub async fn write_first_records(&self, admission: &Admission, props: &Properties) -> Result<(), ApiError> {
         let mut props = props.clone();
         props.set("enable.idempotence", "false");
         own_defaults::take_lenient_keys(&mut props);
@@ -152,7 +149,7 @@ impl Resources {
             timeout: Some(FIRST_WRITE_TIMEOUT),
             ..producer::Options::default()
         };
-        let mut producer = Producer::start(admin, options).await?;
+        let mut producer = admission.start_producer(&admin, options).await?;
 
         let finding = self
             .topics

@@ -253,7 +253,7 @@ async fn check_target(
     request: &ConsumerTest,
     commits: bool,
 ) -> CliResult<(Option<MissingTopic>, Option<NewGroup>)> {
-    let Some(checks) = Checks::connect(ui, props).await else {
+    let Some(checks) = Checks::connect(ui, props).await? else {
         return Ok((None, None));
     };
 

@@ -9,7 +9,7 @@
 use std::time::{Duration, Instant};
 
 use clap::ArgGroup;
-use kt_client::acked::AckedProducer;
+use kt_changes::writes::Admission;
 use kt_client::admin::{Admin, NewTopic};
 use kt_client::diagnostics::dependencies;
 use kt_client::produce::max_block;
@@ -35,7 +35,7 @@ use kt_perf::threshold::Scope;
 
 use super::client::CODECS;
 use super::host::Live;
-use super::live_data::{Checks, mark_interval};
+use super::live_data::{admit, mark_interval};
 use super::verdict::{Judging, VerdictArgs};
 use super::{
     DEFAULT_RECORD_BYTES, Defaults, Tuning, check_record_size, construction_error, prints_kafkas_lines,
@@ -238,13 +238,11 @@ pub(crate) async fn run(ui: &mut Ui, session: &Session, cluster: Choice, mut req
 
     check_record_size(record_bytes(&request.test), &producer_props)?;
     let payload = Payload::Random(request.test.value);
-    if let Some(checks) = Checks::connect(ui, &props).await {
-        let has_keys = request.test.key > 0;
-        checks.before_writing(&request.test.topic, &payload, has_keys).await?;
-    }
+    let has_keys = request.test.key > 0;
+    let (admission, _) = admit(ui, &props, &request.test.topic, &payload, has_keys).await?;
     request.test.is_marked = mark_interval(ui, &payload).is_some();
 
-    let run_once = async |ui: &mut Ui| measure(ui, &target, &props, &request).await;
+    let run_once = async |ui: &mut Ui| measure(ui, &admission, &target, &props, &request).await;
     request.judging.run(ui, run_once).await
 }
 
@@ -257,17 +255,21 @@ fn record_bytes(test: &Test) -> usize {
         .saturating_add(test.key + test.value)
 }
 
-#[expect(
-    clippy::disallowed_methods,
-    reason = "perf-test has passed the gate before it starts a test"
-)]
-async fn measure(ui: &mut Ui, target: &Target, props: &Properties, request: &LatencyTest) -> CliResult<TestResult> {
+async fn measure(
+    ui: &mut Ui,
+    admission: &Admission,
+    target: &Target,
+    props: &Properties,
+    request: &LatencyTest,
+) -> CliResult<TestResult> {
     let test = &request.test;
     let (consumer_props, producer_props) = client_props(props, &request.acks);
 
     // Only for its errors: Java creates the consumer before the producer, so bad properties show up here first.
     librdkafka::consumer(&consumer_props).map_err(|e| construction_error("consumer", e))?;
-    let (producer, reports) = AckedProducer::new(&producer_props).map_err(|e| construction_error("producer", e))?;
+    let (producer, reports) = admission
+        .start_acked(&producer_props)
+        .map_err(|e| construction_error("producer", e))?;
 
     let connect = ConnectConfig {
         bootstrap: Bootstrap::Servers(target.bootstrap_servers().to_owned()),

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use kt_changes::groups::TEST_MARK;
 use kt_changes::groups::applications::{Applications, MEMBER_MARK, commits_in, is_id_of_test, is_named_like_a_test};
-use kt_changes::writes::{MarkedPayload, Test, WriteGate, Writer};
+use kt_changes::writes::{Admission, MarkedPayload, Test, WriteGate, Writer};
 use kt_client::ConnectConfig;
 use kt_client::admin::Admin;
 use kt_client::produce::max_block;
@@ -42,6 +42,20 @@ pub(super) fn mark_member(ui: &Ui, props: &mut Properties) {
     }
 }
 
+/// Refuses a load that would harm the topic. Also returns the topic if the test is about to create it.
+pub(super) async fn admit(
+    ui: &Ui,
+    props: &Properties,
+    topic: &str,
+    values: &Payload,
+    has_keys: bool,
+) -> CliResult<(Admission, Option<MissingTopic>)> {
+    match Checks::connect(ui, props).await? {
+        Some(checks) => checks.before_writing(topic, values, has_keys).await,
+        None => Ok((Admission::of_script(), None)),
+    }
+}
+
 /// The checks before a test.
 pub(super) struct Checks {
     admin: Admin,
@@ -50,10 +64,10 @@ pub(super) struct Checks {
 }
 
 impl Checks {
-    /// Returns `None` for Kafka's scripts, and if the cluster cannot be used, which the test then reports.
-    pub async fn connect(ui: &Ui, props: &Properties) -> Option<Self> {
+    /// Returns `None` for Kafka's scripts.
+    pub async fn connect(ui: &Ui, props: &Properties) -> CliResult<Option<Self>> {
         if !ui.dialect().has_safeguards() {
-            return None;
+            return Ok(None);
         }
 
         // The lookups must not use up the faults that a `kt broker` has in store for the test.
@@ -63,23 +77,22 @@ impl Checks {
         }
 
         // A cluster that is still starting must not escape the checks, so this waits as long as the test would.
-        let admin = Admin::connect(&ConnectConfig::of_client(&props)).await.ok()?;
-        admin.with_timeout(max_block(&props)).cluster().await.ok()?;
+        let admin = Admin::connect(&ConnectConfig::of_client(&props)).await?;
+        admin.with_timeout(max_block(&props)).cluster().await?;
 
-        Some(Self {
+        Ok(Some(Self {
             admin: admin.with_timeout(LOOKUP_TIMEOUT + admin.time_to_connect()),
             props,
             consent: ui.consent(),
-        })
+        }))
     }
 
-    /// Refuses a load that would harm the topic. Returns the topic if the test is about to create it.
-    pub async fn before_writing(
+    async fn before_writing(
         &self,
         name: &str,
         values: &Payload,
         has_keys: bool,
-    ) -> CliResult<Option<MissingTopic>> {
+    ) -> CliResult<(Admission, Option<MissingTopic>)> {
         let marked_payload = values.mark_interval().map(|interval| {
             let values = values.clone();
 
@@ -88,22 +101,20 @@ impl Checks {
                 interval,
             }
         });
-        let writer = Writer {
-            test: Some(Test {
-                is_own: is_generated,
-                marked_payload,
-                is_unstructured: true,
-                has_keys,
-            }),
-            ..Writer::default()
+        let test = Test {
+            is_own: is_generated,
+            marked_payload,
+            is_unstructured: true,
+            has_keys,
         };
 
-        let mut gate = WriteGate::new(&self.admin, name, writer, self.consent.clone());
+        let mut gate = WriteGate::new(&self.admin, name, Writer::default(), self.consent.clone());
         #[cfg(feature = "schemas")]
         self.look_for_subjects(&mut gate, has_keys);
-        gate.admit_topic().await?;
+        let admission = gate.admit_test(test).await?;
 
-        Ok(gate.is_topic_missing().then(|| MissingTopic::new(&self.admin, name)))
+        let missing = gate.is_topic_missing().then(|| MissingTopic::new(&self.admin, name));
+        Ok((admission, missing))
     }
 
     #[cfg(feature = "schemas")]

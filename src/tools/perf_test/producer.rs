@@ -25,7 +25,7 @@ use kt_perf::threshold::Scope;
 use kt_perf::workload::describe_rates;
 
 use super::host::Live;
-use super::live_data::{Checks, mark_interval};
+use super::live_data::{admit, mark_interval};
 use super::load::LoadArgs;
 use super::new_topic::MissingTopic;
 use super::sending::SendingArgs;
@@ -354,13 +354,10 @@ pub(crate) async fn run(ui: &mut Ui, plan: Plan, conduct: Conduct) -> CliResult 
     // Invalid properties are reported without a cluster.
     library.check_producer(&props).map_err(test_failed)?;
     let has_keys = conduct.options.keys.count().is_some();
-    let missing = match Checks::connect(ui, &props).await {
-        Some(checks) => checks.before_writing(&plan.topic, &plan.payload, has_keys).await?,
-        None => None,
-    };
+    let (admission, missing) = admit(ui, &props, &plan.topic, &plan.payload, has_keys).await?;
 
     let interval = mark_interval(ui, &plan.payload);
-    let mut test = ProducerTest::new(plan, conduct.options.clone()).map_err(test_failed)?;
+    let mut test = ProducerTest::new(admission, plan, conduct.options.clone()).map_err(test_failed)?;
     test.mark_records(interval);
 
     let stop = conduct.on_signal.stop();

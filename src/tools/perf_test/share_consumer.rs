@@ -145,7 +145,7 @@ pub(crate) async fn run(ui: &mut Ui, session: &Session, cluster: Choice, request
     mark_member(ui, &mut props);
     check_names(ui, &props, &request.topic)?;
 
-    if let Some(checks) = Checks::connect(ui, &props).await {
+    if let Some(checks) = Checks::connect(ui, &props).await? {
         let topics = std::slice::from_ref(&request.topic);
         let acknowledges = true;
 

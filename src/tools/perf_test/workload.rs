@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use humantime::format_duration;
+use kt_changes::writes::Admission;
 use kt_client::ConnectConfig;
 use kt_client::admin::Admin;
 use kt_client::props::Properties;
@@ -16,7 +17,7 @@ use kt_perf::workload::files::Driver;
 use kt_perf::workload::{ClientProperties, MAX_DURATION, Pace, Values, Workload, WorkloadTest};
 
 use super::host::Live;
-use super::live_data::Checks;
+use super::live_data::admit;
 use super::verdict::{self, Judging};
 use super::{OnSignal, Tuning, producer_properties, test_failed};
 
@@ -60,16 +61,21 @@ pub(crate) async fn run(ui: &mut Ui, session: &Session, cluster: Choice, mut req
         layout.partitions = count_partitions(&props.admin, topic).await?;
     }
 
-    if let Some(topic) = &request.workload.layout.existing_topic
-        && let Some(checks) = Checks::connect(ui, &props.admin).await
-    {
-        let has_keys = request.workload.keys.count().is_some();
-        checks.before_writing(topic, &request.values.payload, has_keys).await?;
-    }
+    let has_keys = request.workload.keys.count().is_some();
+    let (admission, _) = match &request.workload.layout.existing_topic {
+        Some(topic) => admit(ui, &props.admin, topic, &request.values.payload, has_keys).await?,
+        None => (Admission::of_own_topics(), None),
+    };
 
     let description = describe(&request.workload, &request.values, target.bootstrap_servers());
-    let test =
-        WorkloadTest::new(request.workload, request.values, props, &request.judging.thresholds).map_err(test_failed)?;
+    let test = WorkloadTest::new(
+        admission,
+        request.workload,
+        request.values,
+        props,
+        &request.judging.thresholds,
+    )
+    .map_err(test_failed)?;
     ui.print_err(&description)?;
 
     system::raise_open_files_limit();

@@ -2,6 +2,7 @@
 
 use std::time::{Duration, Instant};
 
+use kt_changes::writes::Admission;
 use kt_client::acked::{AckedProducer, Report, Reports};
 use kt_client::produce::{Destination, OutgoingRecord, TopicIdentity};
 use kt_client::props::Properties;
@@ -89,12 +90,13 @@ struct Plan {
     props: Properties,
 }
 
-#[expect(clippy::disallowed_methods, reason = "it writes what Kafka's tool does")]
 async fn run(ui: &mut Ui, session: &Session, line: Line) -> CliResult {
     let ns = SPEC.read(ui, line.tool, &line.words)?;
     let plan = plan(ui, session, &ns)?;
     let mut stop = ShutdownSignal::listen()?;
-    let (producer, reports) = AckedProducer::new(&plan.props).map_err(|e| construction_error("producer", e))?;
+    let (producer, reports) = Admission::of_script()
+        .start_acked(&plan.props)
+        .map_err(|e| construction_error("producer", e))?;
     shutdown::watch_backlog(producer.backlog());
     let started = Instant::now();
     let mut counts = Counts::default();

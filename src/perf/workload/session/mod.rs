@@ -163,7 +163,9 @@ impl<'a> Session<'a> {
         self.starts = resources.skip_existing_records().await.map_err(Error::Client)?;
         self.starts.iter_mut().flatten().for_each(|start| *start += 1);
 
-        let written = resources.write_first_records(&self.test.props.producer).await;
+        let written = resources
+            .write_first_records(&self.test.admission, &self.test.props.producer)
+            .await;
         written.map_err(Error::Client)?;
 
         self.groups.join(self.test, resources)?;
@@ -204,7 +206,14 @@ impl<'a> Session<'a> {
             library::of_client(&props, workload.layout.all_producers(), number)
         });
 
-        Ok(Generator::connect_all(&topic, clients, &self.test.shape, self.meter.clone()).await?)
+        Ok(Generator::connect_all(
+            &self.test.admission,
+            &topic,
+            clients,
+            &self.test.shape,
+            self.meter.clone(),
+        )
+        .await?)
     }
 
     /// The acknowledged records that groups have not read, each once for each group.
