@@ -18,28 +18,9 @@ pub enum Payload {
 }
 
 impl Payload {
-    /// One in so many records of a long test gets [`TEST_HEADER`]. `None` if the values show that they are a test's.
-    ///
-    /// With a header on each small record, librdkafka sends less than half as many.
-    pub fn mark_interval(&self) -> Option<u64> {
-        const BYTES_BETWEEN_MARKS: f64 = 65_536.0;
-        const MAX_INTERVAL: f64 = 64.0;
-
-        if matches!(self, Self::Random(size) if *size >= UNMISTAKABLE_LETTERS) {
-            return None;
-        }
-
-        let records = BYTES_BETWEEN_MARKS / self.mean_bytes().unwrap_or(1.0);
-        Some(records.clamp(1.0, MAX_INTERVAL) as u64)
-    }
-
-    /// Whether an earlier run of the same test can have written this value.
-    pub fn includes(&self, value: &[u8]) -> bool {
-        match self {
-            Self::Random(size) => value.len() == *size && value.iter().all(u8::is_ascii_uppercase),
-            Self::Chosen(all) => all.iter().any(|payload| payload == value),
-            Self::Monotonic => !value.is_empty() && value.iter().all(u8::is_ascii_digit),
-        }
+    /// Whether the values show that a test has written them. If not, only [`TEST_HEADER`] can.
+    pub fn is_recognizable(&self) -> bool {
+        matches!(self, Self::Random(size) if *size >= UNMISTAKABLE_LETTERS)
     }
 
     /// `None` if the values grow.

@@ -236,7 +236,6 @@ impl ProducerTest {
             keys: options.keys.clone(),
             seed: options.seed,
             headers: options.headers.clone(),
-            mark_interval: None,
             test_id: 0,
             stamp: None,
         };
@@ -252,11 +251,6 @@ impl ProducerTest {
             reporting_interval: millis(plan.reporting_interval_ms),
             wants_metrics: plan.print_metrics,
         })
-    }
-
-    /// See [`Payload::mark_interval`].
-    pub fn mark_records(&mut self, interval: Option<u64>) {
-        self.shape.mark_interval = interval;
     }
 
     /// Runs the test, and prints Kafka's progress lines to `progress`.

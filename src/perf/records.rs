@@ -10,11 +10,8 @@ use rand::SeedableRng;
 use rand::rngs::SmallRng;
 
 use crate::keys::Keys;
-use crate::payloads::{Cursor, Pool, TEST_HEADER};
+use crate::payloads::{Cursor, Pool};
 use crate::stamp::{Stamp, Timing};
-
-/// So many of a client's first records all get the mark of a test, which takes about 10 ms longer.
-const MARKED_AT_START: u64 = 10_000;
 
 /// How records get their keys, which are numbers from 0 as text.
 #[derive(Clone, Debug)]
@@ -82,8 +79,6 @@ pub(crate) struct Shape {
     /// With this, the records are exactly those that Kafka's tool writes. Each further client has the next seed.
     pub seed: Option<i64>,
     pub headers: Vec<(String, Vec<u8>)>,
-    /// See [`Payload::mark_interval`](crate::payloads::Payload::mark_interval).
-    pub mark_interval: Option<u64>,
     pub stamp: Option<StampPlace>,
     /// Mixed into each stamp's producer, so that other records in an existing topic are not taken for the test's.
     pub test_id: u32,
@@ -164,23 +159,8 @@ impl Records {
         self.shape.pool.max_bytes()
     }
 
-    /// Sends the next records. Those of one burst must have equally many headers.
-    pub fn send(&mut self, producer: &dyn BurstProducer, mut count: u64, timing: Timing) {
-        while count > 0 {
-            let (is_marked, alike) = match self.shape.mark_interval {
-                None => (false, count),
-                Some(_) if self.sequence < MARKED_AT_START => (true, MARKED_AT_START - self.sequence),
-                Some(interval) if self.sequence.is_multiple_of(interval) => (true, 1),
-                Some(interval) => (false, interval - self.sequence % interval),
-            };
-
-            let burst_records = alike.min(count);
-            self.send_burst(producer, burst_records, is_marked, timing);
-            count -= burst_records;
-        }
-    }
-
-    fn send_burst(&mut self, producer: &dyn BurstProducer, count: u64, is_marked: bool, timing: Timing) {
+    /// Sends the next records as one burst.
+    pub fn send(&mut self, producer: &dyn BurstProducer, count: u64, timing: Timing) {
         self.pooled.clear();
         self.values.clear();
         self.keys.clear();
@@ -200,7 +180,7 @@ impl Records {
             false => Payloads::Copied(&copied),
         };
         let keys = self.keys.slices();
-        let headers = self.headers(self.pooled.len() + copied.len(), is_marked);
+        let headers = self.headers(self.pooled.len() + copied.len());
 
         let mut burst = Burst::new(timing.to_tag(), values);
         burst.keys = &keys;
@@ -266,10 +246,10 @@ impl Records {
         }
     }
 
-    fn headers(&self, records: usize, is_marked: bool) -> Vec<Header<'_>> {
+    fn headers(&self, records: usize) -> Vec<Header<'_>> {
         let stamps = self.stamps.slices();
         let mut headers = Vec::new();
-        if stamps.is_empty() && self.shape.headers.is_empty() && !is_marked {
+        if stamps.is_empty() && self.shape.headers.is_empty() {
             return headers;
         }
 
@@ -277,9 +257,6 @@ impl Records {
             let given = self.shape.headers.iter();
             headers.extend(given.map(|(name, value)| (name.as_str(), Some(value.as_slice()))));
             headers.extend(stamps.get(index).map(|stamp| (Stamp::HEADER, Some(*stamp))));
-            if is_marked {
-                headers.push((TEST_HEADER, Some(&[][..])));
-            }
         }
         headers
     }

@@ -15,7 +15,6 @@ use kt_formats::boxed;
 use kt_formats::wire::ErrorCode;
 use rand::RngExt;
 
-use crate::payloads::TEST_HEADER;
 use crate::{Error, Host, Result};
 
 /// What to send.
@@ -30,8 +29,8 @@ pub struct Test {
     pub header_key: usize,
     /// `None`: null.
     pub header_value: Option<usize>,
-    /// Whether the records also get [`TEST_HEADER`].
-    pub is_marked: bool,
+    /// One more header, after those.
+    pub mark: Option<(String, Vec<u8>)>,
 }
 
 /// The ends of a topic's partitions. Waits up to `patience` for a topic that is new.
@@ -210,9 +209,7 @@ impl Sample {
         };
 
         let mut headers: Vec<_> = (0..test.headers).map(|_| header()).collect();
-        if test.is_marked {
-            headers.push((TEST_HEADER.to_owned(), Some(Vec::new())));
-        }
+        headers.extend(test.mark.clone().map(|(name, value)| (name, Some(value))));
 
         Self { key, value, headers }
     }

@@ -10,8 +10,8 @@ use kt_formats::TopicPartition;
 use kt_formats::record::Record;
 
 const MAX_PARTITIONS: usize = 16;
-/// Enough to find a record at each end of a partition. The markers of transactions take offsets too.
-pub const FEW_OFFSETS: i64 = 8;
+/// At each end of a partition. The markers of transactions take offsets too.
+const OFFSETS_AT_END: i64 = 8;
 /// A broker sends the first batch even if it is larger.
 const FETCH_BYTES: &str = "65536";
 
@@ -32,12 +32,11 @@ pub type Extents = BTreeMap<TopicPartition, Range<i64>>;
 pub async fn sample<T>(
     props: &Properties,
     extents: &Extents,
-    offsets_at_end: i64,
     limit: Duration,
     inspect: impl Fn(&Record<'_>) -> T,
 ) -> Vec<T> {
-    let at_start = |offsets: &Range<i64>| offsets.start..offsets.end.min(offsets.start + offsets_at_end);
-    let at_end = |offsets: &Range<i64>| offsets.start.max(offsets.end - offsets_at_end)..offsets.end;
+    let at_start = |offsets: &Range<i64>| offsets.start..offsets.end.min(offsets.start + OFFSETS_AT_END);
+    let at_end = |offsets: &Range<i64>| offsets.start.max(offsets.end - OFFSETS_AT_END)..offsets.end;
     let mut oldest = Vec::new();
     let mut newest = Vec::new();
 

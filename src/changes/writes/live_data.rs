@@ -4,11 +4,9 @@
 //! whose the groups.
 
 use std::collections::BTreeMap;
-use std::fmt;
 use std::time::Duration;
 
 use kt_client::admin::{AclOperation, Admin, IsolationLevel, OffsetSpec, TopicDescription};
-use kt_client::props::Properties;
 use kt_common::harm::{Harm, HarmId};
 use kt_common::visibility::Visibility;
 use kt_formats::TopicPartition;
@@ -23,38 +21,22 @@ use crate::groups::applications::Applications;
 /// For each lookup. The test itself reports a broker that is down.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(5);
 
+const OWN_TOPIC: &str = "run the test on a topic of its own";
+
 /// A writer of made-up records.
 #[derive(Debug)]
 pub struct Test {
     /// Whether a record is from an earlier performance test.
     pub is_own: fn(&Record<'_>) -> bool,
-    pub marked_payload: Option<MarkedPayload>,
     /// Whether the records are arbitrary bytes, which fit no schema.
     pub is_unstructured: bool,
     pub has_keys: bool,
-}
-
-type Includes = Box<dyn Fn(&[u8]) -> bool + Send + Sync>;
-
-/// Values that may be copies of an application's. A long test marks only some of their records as its own.
-pub struct MarkedPayload {
-    pub includes: Includes,
-    /// One in so many records has the mark.
-    pub interval: u64,
-}
-
-impl fmt::Debug for MarkedPayload {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("MarkedPayload").finish_non_exhaustive()
-    }
 }
 
 /// Whose a record of the topic is.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Author {
     Test,
-    /// It has a value of the test's payload, but no mark.
-    TestOrOther,
     Other,
     /// Its consumers expect a schema id where the test writes none.
     Serializer,
@@ -75,40 +57,9 @@ impl Test {
             Author::Serializer
         } else if ends::is_from_datagen(record) {
             Author::Test
-        } else if self.has_in_payload(record) {
-            Author::TestOrOther
         } else {
             Author::Other
         }
-    }
-
-    fn has_in_payload(&self, record: &Record<'_>) -> bool {
-        let value = record.value.unwrap_or_default();
-
-        self.marked_payload
-            .as_ref()
-            .is_some_and(|payload| (payload.includes)(value))
-    }
-
-    /// The authors of the records at the ends of the partitions. None of them is [`Author::TestOrOther`].
-    async fn find_authors(&self, props: &Properties, extents: &Extents) -> Vec<Author> {
-        let author_of = |record: &Record<'_>| self.author_of(record);
-        let mut authors = ends::sample(props, extents, ends::FEW_OFFSETS, LOOKUP_TIMEOUT, author_of).await;
-
-        // The values of the payload are a test's only among marked records.
-        if let Some(payload) = &self.marked_payload
-            && authors.contains(&Author::TestOrOther)
-        {
-            let offsets = ends::FEW_OFFSETS * payload.interval.cast_signed();
-            let has_marks = !authors.contains(&Author::Other)
-                && ends::sample(props, extents, offsets, LOOKUP_TIMEOUT, self.is_own)
-                    .await
-                    .contains(&true);
-
-            authors.retain(|author| *author != Author::TestOrOther);
-            authors.push(if has_marks { Author::Test } else { Author::Other });
-        }
-        authors
     }
 }
 
@@ -142,7 +93,7 @@ impl TargetTopic {
 
         let mut authors = Vec::new();
         if may(description.authorized_operations, AclOperation::Read) {
-            authors = test.find_authors(&self.props, &extents).await;
+            authors = ends::sample(&self.props, &extents, LOOKUP_TIMEOUT, |record| test.author_of(record)).await;
         }
 
         let records = if authors.contains(&Author::Serializer) {
@@ -157,22 +108,28 @@ impl TargetTopic {
             return None;
         };
 
+        let safe_way = if authors.is_empty() {
+            "run the test on a new topic, or as a user with Read on this one"
+        } else {
+            OWN_TOPIC
+        };
+
         let found = Applications::find(admin, std::slice::from_ref(name), None).await;
         if let Some(found) = &found
             && let Some(group) = self.harmed_group(found).await
         {
-            return Some(refusal(format!(
-                "topic {name} has {records}, and group {group} would get the test's records among them"
-            )));
+            let effect =
+                format!("topic {name} has {records}, and group {group} would get the test's records among them");
+            return Some(Harm::new(HarmId::TEST_ON_LIVE_DATA, effect, safe_way));
         }
 
         let is_listing_whole = found.is_some_and(|found| found.has_all_brokers_answered());
         if is_listing_whole && matches!(Visibility::lists_all_groups(admin).await, Truth::Yes) {
             return None;
         }
-        Some(refusal(format!(
-            "topic {name} has {records}, and kt cannot list all groups that may read them"
-        )))
+
+        let effect = format!("topic {name} has {records}, and kt cannot list all groups that may read them");
+        Some(Harm::new(HarmId::TEST_ON_LIVE_DATA, effect, safe_way))
     }
 
     async fn harmed_group<'a>(&mut self, found: &'a Applications) -> Option<&'a str> {
@@ -195,7 +152,7 @@ impl TargetTopic {
 }
 
 fn refusal(effect: String) -> Harm {
-    Harm::new(HarmId::TEST_ON_LIVE_DATA, effect, "run the test on a topic of its own")
+    Harm::new(HarmId::TEST_ON_LIVE_DATA, effect, OWN_TOPIC)
 }
 
 /// The offsets of the partitions that have records.

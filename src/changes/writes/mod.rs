@@ -35,7 +35,7 @@ pub use self::erasure::{Erasure, Miss};
 pub use self::feed::{Feed, Input, InputError, Skimmed, TopicState};
 pub use self::gate::{Error, WriteGate, Writer};
 pub use self::limits::Limits;
-pub use self::live_data::{MarkedPayload, Test};
+pub use self::live_data::Test;
 pub use self::name::may_create_topics;
 pub use self::note::Note;
 pub(crate) use self::sample::looks_compacted;

@@ -163,11 +163,6 @@ impl WorkloadTest {
             true => StampPlace::Header,
             false => StampPlace::Value,
         };
-        // With consumers, each record has a stamp, which shows whose it is.
-        let mark_interval = match workload.layout.groups {
-            0 => values.payload.mark_interval(),
-            _ => None,
-        };
         let shape = Shape {
             pool: Pool::new(values.payload, u64::MAX),
             keys: workload.keys.clone(),
@@ -178,7 +173,6 @@ impl WorkloadTest {
                 0
             },
             headers: workload.headers.clone(),
-            mark_interval,
             stamp: (workload.layout.groups > 0).then_some(stamp),
         };
 

@@ -35,7 +35,7 @@ use kt_perf::threshold::Scope;
 
 use super::client::CODECS;
 use super::host::Live;
-use super::live_data::{admit, mark_interval};
+use super::live_data::{admit, record_mark};
 use super::verdict::{Judging, VerdictArgs};
 use super::{
     DEFAULT_RECORD_BYTES, Defaults, Tuning, check_record_size, construction_error, prints_kafkas_lines,
@@ -189,7 +189,7 @@ impl Args {
             headers,
             header_key: self.record_header_key_size.unwrap_or(0),
             header_value: usize::try_from(self.record_header_size.unwrap_or(0)).ok(),
-            is_marked: false,
+            mark: None,
         };
         let acks = defaults.fill("producer-acks", self.producer_acks, "all".to_owned());
         defaults.print(ui)?;
@@ -237,10 +237,9 @@ pub(crate) async fn run(ui: &mut Ui, session: &Session, cluster: Choice, mut req
     target.typed.report_overridden(ui, &producer_props)?;
 
     check_record_size(record_bytes(&request.test), &producer_props)?;
-    let payload = Payload::Random(request.test.value);
     let has_keys = request.test.key > 0;
-    let (admission, _) = admit(ui, &props, &request.test.topic, &payload, has_keys).await?;
-    request.test.is_marked = mark_interval(ui, &payload).is_some();
+    let (admission, _) = admit(ui, &props, &request.test.topic, has_keys).await?;
+    request.test.mark = record_mark(ui, &Payload::Random(request.test.value));
 
     let run_once = async |ui: &mut Ui| measure(ui, &admission, &target, &props, &request).await;
     request.judging.run(ui, run_once).await

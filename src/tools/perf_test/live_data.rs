@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use kt_changes::groups::TEST_MARK;
 use kt_changes::groups::applications::{Applications, MEMBER_MARK, commits_in, is_id_of_test, is_named_like_a_test};
-use kt_changes::writes::{Admission, MarkedPayload, Test, WriteGate, Writer};
+use kt_changes::writes::{Admission, Test, WriteGate, Writer};
 use kt_client::ConnectConfig;
 use kt_client::admin::Admin;
 use kt_client::produce::max_block;
@@ -18,7 +18,7 @@ use kt_formats::record::Record;
 use kt_formats::wire::ErrorCode;
 use kt_frame::{CliResult, Ui};
 use kt_java::perf_clients;
-use kt_perf::payloads::{Payload, is_generated};
+use kt_perf::payloads::{Payload, TEST_HEADER, is_generated};
 use kt_records::ends;
 
 use super::new_topic::MissingTopic;
@@ -26,13 +26,14 @@ use super::new_topic::MissingTopic;
 /// For each lookup, once the cluster has responded. The test itself reports a broker that is down.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Values that look like an application's need a mark, because a payload file may be a dump of the topic.
-pub(super) fn mark_interval(ui: &Ui, values: &Payload) -> Option<u64> {
-    if !ui.dialect().has_safeguards() {
-        return None;
-    }
+/// The header that lets later tests recognize these records. Values that look like an application's need it, because a
+/// payload file may be a dump of the topic.
+///
+/// A test that skips the check gets none: its records must not make a live topic look like a test's.
+pub(super) fn record_mark(ui: &Ui, values: &Payload) -> Option<(String, Vec<u8>)> {
+    let is_needed = ui.consent().checks(HarmId::TEST_ON_LIVE_DATA) && !values.is_recognizable();
 
-    values.mark_interval()
+    is_needed.then(|| (TEST_HEADER.to_owned(), Vec::new()))
 }
 
 /// Lets other tests recognize a member that has the user's `client.id`. That id stays, because quotas go by it.
@@ -47,11 +48,10 @@ pub(super) async fn admit(
     ui: &Ui,
     props: &Properties,
     topic: &str,
-    values: &Payload,
     has_keys: bool,
 ) -> CliResult<(Admission, Option<MissingTopic>)> {
     match Checks::connect(ui, props).await? {
-        Some(checks) => checks.before_writing(topic, values, has_keys).await,
+        Some(checks) => checks.before_writing(topic, has_keys).await,
         None => Ok((Admission::of_script(), None)),
     }
 }
@@ -87,23 +87,9 @@ impl Checks {
         }))
     }
 
-    async fn before_writing(
-        &self,
-        name: &str,
-        values: &Payload,
-        has_keys: bool,
-    ) -> CliResult<(Admission, Option<MissingTopic>)> {
-        let marked_payload = values.mark_interval().map(|interval| {
-            let values = values.clone();
-
-            MarkedPayload {
-                includes: Box::new(move |value| values.includes(value)),
-                interval,
-            }
-        });
+    async fn before_writing(&self, name: &str, has_keys: bool) -> CliResult<(Admission, Option<MissingTopic>)> {
         let test = Test {
             is_own: is_generated,
-            marked_payload,
             is_unstructured: true,
             has_keys,
         };
@@ -198,7 +184,7 @@ impl Checks {
         }
 
         let is_of_test = |record: &Record<'_>| is_generated(record) || ends::is_from_datagen(record);
-        let are_of_tests = ends::sample(&self.props, extents, ends::FEW_OFFSETS, LOOKUP_TIMEOUT, is_of_test).await;
+        let are_of_tests = ends::sample(&self.props, extents, LOOKUP_TIMEOUT, is_of_test).await;
 
         are_of_tests.contains(&false)
     }

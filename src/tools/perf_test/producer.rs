@@ -25,7 +25,7 @@ use kt_perf::threshold::Scope;
 use kt_perf::workload::describe_rates;
 
 use super::host::Live;
-use super::live_data::{admit, mark_interval};
+use super::live_data::{admit, record_mark};
 use super::load::LoadArgs;
 use super::new_topic::MissingTopic;
 use super::sending::SendingArgs;
@@ -354,12 +354,12 @@ pub(crate) async fn run(ui: &mut Ui, plan: Plan, conduct: Conduct) -> CliResult 
     // Invalid properties are reported without a cluster.
     library.check_producer(&props).map_err(test_failed)?;
     let has_keys = conduct.options.keys.count().is_some();
-    let (admission, missing) = admit(ui, &props, &plan.topic, &plan.payload, has_keys).await?;
+    let (admission, missing) = admit(ui, &props, &plan.topic, has_keys).await?;
 
-    let interval = mark_interval(ui, &plan.payload);
-    let mut test = ProducerTest::new(admission, plan, conduct.options.clone()).map_err(test_failed)?;
-    test.mark_records(interval);
+    let mut options = conduct.options.clone();
+    options.headers.extend(record_mark(ui, &plan.payload));
 
+    let test = ProducerTest::new(admission, plan, options).map_err(test_failed)?;
     let stop = conduct.on_signal.stop();
 
     let run_once = async |ui: &mut Ui| {

@@ -17,7 +17,7 @@ use kt_perf::workload::files::Driver;
 use kt_perf::workload::{ClientProperties, MAX_DURATION, Pace, Values, Workload, WorkloadTest};
 
 use super::host::Live;
-use super::live_data::admit;
+use super::live_data::{admit, record_mark};
 use super::verdict::{self, Judging};
 use super::{OnSignal, Tuning, producer_properties, test_failed};
 
@@ -63,19 +63,21 @@ pub(crate) async fn run(ui: &mut Ui, session: &Session, cluster: Choice, mut req
 
     let has_keys = request.workload.keys.count().is_some();
     let (admission, _) = match &request.workload.layout.existing_topic {
-        Some(topic) => admit(ui, &props.admin, topic, &request.values.payload, has_keys).await?,
+        Some(topic) => admit(ui, &props.admin, topic, has_keys).await?,
         None => (Admission::of_own_topics(), None),
     };
 
     let description = describe(&request.workload, &request.values, target.bootstrap_servers());
-    let test = WorkloadTest::new(
-        admission,
-        request.workload,
-        request.values,
-        props,
-        &request.judging.thresholds,
-    )
-    .map_err(test_failed)?;
+
+    // With consumers, each record has a stamp, which shows whose it is.
+    if request.workload.layout.groups == 0 {
+        let mark = record_mark(ui, &request.values.payload);
+        request.workload.headers.extend(mark);
+    }
+
+    let thresholds = &request.judging.thresholds;
+    let test =
+        WorkloadTest::new(admission, request.workload, request.values, props, thresholds).map_err(test_failed)?;
     ui.print_err(&description)?;
 
     system::raise_open_files_limit();

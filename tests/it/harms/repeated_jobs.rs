@@ -127,16 +127,20 @@ fn a_test_knows_its_records_by_their_mark_and_not_by_its_payload() {
 }
 
 #[test]
-fn a_long_test_marks_enough_records_to_be_repeated_after_its_first_have_gone() {
-    let (user, _broker) = User::with_broker("--topic t:1");
-    let test = "kt perf-test producer t -n 11000 --payload-monotonic";
-    user.succeed(&format!("{test} && kt consume t -g billing -n 1"));
+fn an_earlier_test_does_not_vouch_for_the_values_of_a_payload() {
+    let (user, _broker) = User::with_broker("--topic orders:1 --topic load:1");
+    user.succeed(r#"seq -f '{"id":%g}' 50 > dump && kt perf-test producer orders -n 1 --payload-file dump"#);
+    user.succeed("kt produce orders < dump && kt consume orders -g billing -n 1");
 
-    let records = user.succeed("kt consume t -o jsonl");
-    assert_eq!(records.lines().count(), 11_000);
-    assert_eq!(records.matches("kt-perf").count(), 10_000 + 15);
+    let test = "kt perf-test producer orders -n 20 --payload-file dump";
+    user.fail(test, "group billing");
+    user.succeed(&format!("{test} --accept test-on-live-data"));
+    user.fail(test, "group billing");
+    assert_eq!(user.succeed("kt get-offsets --topic orders").trim(), "orders:0:71");
 
-    user.succeed(&format!("kt delete-records --topic t --before-offset 10050 && {test}"));
+    // Each record of a long test has the mark, so any other test may follow it.
+    user.succeed("kt perf-test producer load -n 11000 --payload-file dump && kt consume load -g billing -n 1");
+    user.succeed("kt perf-test producer load -n 5");
 }
 
 #[test]
@@ -189,7 +193,7 @@ fn a_user_who_may_only_write_cannot_tell_whose_the_records_are() {
     user.succeed("kt acls add --allow-principal User:admin --operation All --group '*'");
     user.succeed("kt acls add --allow-principal User:admin --operation All --cluster");
 
-    user.fail("kt perf-test producer orders -n 5", "records that kt cannot read");
+    user.fail("kt perf-test producer orders -n 5", "a user with Read on this one");
     assert_eq!(user.succeed("kt get-offsets --topic orders").trim(), "orders:0:1");
 
     user.succeed("kt perf-test producer empty -n 5");

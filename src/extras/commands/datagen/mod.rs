@@ -137,7 +137,6 @@ impl Verb for Args {
             creation_timeout,
             test: Some(Test {
                 is_own: kt_perf::payloads::is_generated,
-                marked_payload: None,
                 is_unstructured: false,
                 has_keys: options.keys != Some(0),
             }),

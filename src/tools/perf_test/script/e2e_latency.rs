@@ -118,7 +118,7 @@ fn request(opts: &Parsed) -> CliResult<LatencyTest> {
         header_value: usize::try_from(at_least(opts, opt::RECORD_HEADER_SIZE, -1, null)?).ok(),
         headers: non_negative(opts, opt::NUM_HEADERS)?,
         topic: opts.value(opt::TOPIC)?.unwrap_or_default().to_owned(),
-        is_marked: false,
+        mark: None,
     };
 
     Ok(LatencyTest {
