@@ -28,7 +28,7 @@ const DETOURS: [&str; 6] = [
 ];
 
 /// Those that no numbered records can pass through, and why.
-const WITHOUT_A_ROW: [(&str, &str); 15] = [
+const WITHOUT_A_ROW: [(&str, &str); 16] = [
     (
         "extras/chaos/client.rs",
         "it writes only to clusters of its own; see cli::chaos",
@@ -61,7 +61,8 @@ const WITHOUT_A_ROW: [(&str, &str); 15] = [
         "records/commit_log.rs",
         "it reads __consumer_offsets, which only brokers write",
     ),
-    ("changes/writes/gate.rs", "it hands its producer to a writer"),
+    ("changes/writes/admission.rs", "it hands its producers to a writer"),
+    ("changes/writes/gate.rs", "its producer only creates the topic"),
     ("records/reader.rs", "it is a release's wrapper of the consumer"),
     (
         "schemas/registry/topic/claim.rs",

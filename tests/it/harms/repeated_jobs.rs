@@ -186,7 +186,7 @@ fn a_topic_with_fewer_replicas_than_its_min_isr_is_not_below_it() {
 fn a_user_who_may_only_write_cannot_tell_whose_the_records_are() {
     let (user, _broker) = User::with_broker(
         "--topic orders:1 --topic empty:1 --override allow.everyone.if.no.acl.found=true \
-         --override authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+         --override super.users=User:admin",
     );
     user.succeed("echo paid | kt produce orders && kt consume orders -g billing -n 1");
     user.succeed("kt acls add --allow-principal User:ANONYMOUS --operation Write --topic '*'");
