@@ -15,7 +15,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [lint, test, extended, portability]
+        part: [lint, test, extended, sweeps, portability]
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:
