@@ -1,6 +1,6 @@
 //! The values of the records that a test writes.
 
-use kt_formats::record::Record;
+use kt_formats::record::{Header, Record};
 use rand::rngs::SmallRng;
 use rand::{RngExt, SeedableRng};
 
@@ -50,10 +50,16 @@ pub fn is_generated(record: &Record<'_>) -> bool {
     let is_first_of_workload = record.key == Some(READY_KEY) && value.is_empty();
 
     let mut headers = record.headers;
-    let is_marked =
-        headers.any(|header| header.key == TEST_HEADER.as_bytes() || header.key == Stamp::HEADER.as_bytes());
+    is_random || is_stamped || is_first_of_workload || headers.any(is_mark)
+}
 
-    is_random || is_stamped || is_first_of_workload || is_marked
+fn is_mark(header: Header<'_>) -> bool {
+    // An application may use a name as short as that of the stamp.
+    if header.key == Stamp::HEADER.as_bytes() {
+        return header.value.and_then(Stamp::read).is_some_and(Stamp::is_plausible);
+    }
+
+    header.key == TEST_HEADER.as_bytes()
 }
 
 /// How many letters to generate in advance: more than any codec looks back within a batch.
