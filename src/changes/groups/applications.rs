@@ -20,6 +20,8 @@ pub const MEMBER_MARK: &str = "kt-perf-test";
 #[derive(Debug)]
 pub struct Applications {
     pub groups: Vec<SurveyedGroup>,
+    /// The name of a group that reads the topics, even if it looks like a test's.
+    pub any_reader: Option<String>,
     survey: Survey,
 }
 
@@ -33,7 +35,10 @@ impl Applications {
 
         let mut groups = std::mem::take(&mut survey.groups);
         groups.retain(|group| only.is_none_or(|name| group.name == name));
-        groups.retain(|group| !group.partitions.is_empty() && !is_named_like_a_test(&group.name));
+        groups.retain(|group| !group.partitions.is_empty());
+        let any_reader = groups.first().map(|group| group.name.clone());
+
+        groups.retain(|group| !is_named_like_a_test(&group.name));
         groups.retain(|group| group.members.is_empty() || has_foreign_members(group));
 
         let stopped = groups.iter().filter(|group| group.members.is_empty());
@@ -46,7 +51,11 @@ impl Applications {
             }
         }
 
-        Some(Self { groups, survey })
+        Some(Self {
+            groups,
+            any_reader,
+            survey,
+        })
     }
 
     /// The first group that has consumed anything, or has had a member.

@@ -3,9 +3,10 @@
 //! Repeating a test replaces and evicts records too, which harms nobody. So the check asks whose the records are, and
 //! whose the groups.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use kt_client::ApiError;
 use kt_client::admin::{AclOperation, Admin, IsolationLevel, OffsetSpec, TopicDescription};
 use kt_common::harm::{Harm, HarmId};
 use kt_common::visibility::Visibility;
@@ -14,7 +15,9 @@ use kt_formats::check::Truth;
 use kt_formats::record::Record;
 use kt_records::decode::plausible_schema_id;
 use kt_records::ends::{self, Extents};
+use kt_records::{Range, Reader};
 
+use super::sample::visit_all;
 use super::topic::{TargetTopic, may};
 use crate::groups::applications::Applications;
 
@@ -34,7 +37,7 @@ pub struct Test {
 }
 
 /// Whose a record of the topic is.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Author {
     Test,
     Other,
@@ -91,9 +94,16 @@ impl TargetTopic {
             return None;
         }
 
-        let mut authors = Vec::new();
+        let replaces_values = test.has_keys && self.facts().await.is_some_and(|facts| facts.limits.is_compacted);
+
+        let mut authors = BTreeSet::new();
         if may(description.authorized_operations, AclOperation::Read) {
-            authors = ends::sample(&self.props, &extents, LOOKUP_TIMEOUT, |record| test.author_of(record)).await;
+            authors.extend(ends::sample(&self.props, &extents, LOOKUP_TIMEOUT, |record| test.author_of(record)).await);
+
+            // A replaced value is lost, and a sample cannot prove that the topic has none of an application.
+            if replaces_values && authors.iter().all(|author| *author == Author::Test) {
+                authors = self.all_authors(test).await.unwrap_or_default();
+            }
         }
 
         let records = if authors.contains(&Author::Serializer) {
@@ -116,7 +126,7 @@ impl TargetTopic {
 
         let found = Applications::find(admin, std::slice::from_ref(name), None).await;
         if let Some(found) = &found
-            && let Some(group) = self.harmed_group(found).await
+            && let Some(group) = self.harmed_group(found, replaces_values).await
         {
             let effect =
                 format!("topic {name} has {records}, and group {group} would get the test's records among them");
@@ -132,7 +142,24 @@ impl TargetTopic {
         Some(Harm::new(HarmId::TEST_ON_LIVE_DATA, effect, safe_way))
     }
 
-    async fn harmed_group<'a>(&mut self, found: &'a Applications) -> Option<&'a str> {
+    async fn all_authors(&mut self, test: &Test) -> Result<BTreeSet<Author>, ApiError> {
+        let reader = Reader::range(self.partitions().await?, Range::ALL).await?;
+
+        let mut authors = BTreeSet::new();
+        let add = |_, record: &Record<'_>| {
+            authors.insert(test.author_of(record));
+        };
+        visit_all(reader, add, drop).await?;
+
+        Ok(authors)
+    }
+
+    async fn harmed_group<'a>(&mut self, found: &'a Applications, replaces_values: bool) -> Option<&'a str> {
+        // An application's group may have a name like a test's, or a smoke test may have made its last commits.
+        if replaces_values && found.groups.is_empty() {
+            return found.any_reader.as_deref();
+        }
+
         // A group that a reset has only put at the start may wait for its application, which must still find its records.
         let group = match found.first_used() {
             Some(group) => group,

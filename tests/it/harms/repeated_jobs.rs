@@ -144,6 +144,34 @@ fn an_earlier_test_does_not_vouch_for_the_values_of_a_payload() {
 }
 
 #[test]
+fn no_test_replaces_the_values_that_earlier_tests_have_buried() {
+    let (user, _broker) = User::with_broker("");
+    let test = "kt perf-test producer table -n 20 --key-distribution range --record-key-range 20";
+    user.succeed(&format!(
+        "kt topics create table -p 1 -c cleanup.policy=compact && {test}"
+    ));
+    user.succeed(&format!("kt perf-test consumer table --group shipping && {test}"));
+
+    user.succeed(&format!(
+        "echo 7:paid | kt produce table -K : && {test} --accept test-on-live-data"
+    ));
+    user.fail(test, "group shipping");
+    user.fail(
+        r#"kt datagen table --sample '{"id":1}' --keys 5 -n 5"#,
+        "group shipping",
+    );
+    assert_eq!(user.succeed("kt get-offsets --topic table").trim(), "table:0:61");
+}
+
+#[test]
+fn a_header_of_an_application_is_no_stamp() {
+    let (user, _broker) = User::with_broker("--topic t:1");
+    user.succeed("echo paid | kt produce t -H kt=5 && kt consume t -g billing -n 1");
+
+    user.fail("kt perf-test producer t -n 1", "group billing");
+}
+
+#[test]
 fn generated_data_and_performance_tests_share_a_topic_beside_a_consumer() {
     let (user, _broker) = User::with_broker("--topic t");
     let generate = r#"kt datagen t --sample '{"a":1}' -n 5"#;
